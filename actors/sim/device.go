@@ -127,7 +127,7 @@ func (o *oracle) synced(c *entity.Call, resp *pb.SyncResponse) string {
 		has, still := dev.has[id], o.dialogs[dev.owner.Ref()][id] == want.entered
 		ref := entity.Conversation(dev.owner.Tenant, id)
 		floor := o.floor(ref, dev.owner.User)
-		if floor > want.through || has != nil && o.talk(ref).went(max(has.through, floor-1), want.through) {
+		if floor > want.through || has != nil && o.talk(ref).went(dev.owner.User, max(has.through, floor-1), want.through) {
 			continue // It was deleted in the meantime. The next sync reports that.
 		}
 		if still && (has == nil || has.through < want.through) {

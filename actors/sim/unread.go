@@ -72,10 +72,11 @@ func (t *talk) expire(from, through uint64) {
 	}
 }
 
-// went reports whether everything after one seq and up to another has expired.
-func (t *talk) went(after, through uint64) bool {
+// went reports whether everything after one seq and up to another has expired, as far as a user
+// may read it. When they clear a direct conversation, what only the other person can read stays.
+func (t *talk) went(user string, after, through uint64) bool {
 	for seq := after + 1; seq <= through; seq++ {
-		if !t.gone[seq] {
+		if !t.gone[seq] && t.may(user, seq) {
 			return false
 		}
 	}
