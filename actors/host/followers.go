@@ -53,6 +53,7 @@ type following struct {
 	commit  uint64        // the last one whose events were read
 	walked  []byte        // while it reads all logs: the key of the last event; nil: it does not
 	rested  time.Duration // when it last read some of them, by Clock.Elapsed
+	stuckAt int64         // as in entity.Progress
 	faulty  bool          // the log says that reading has failed
 
 	mu    sync.Mutex // guards what is below
@@ -98,6 +99,11 @@ const (
 	// maxHandling is how long a follower may take for an event before its line moves to the
 	// outbox. 2 s: most servers answer sooner, and a row in the outbox costs half a message.
 	maxHandling = 2 * time.Second
+	// maxHandlingPast is the same for an event of the past.
+	maxHandlingPast = time.Hour
+	// maxStuck is how long a follower waits at a row of the journal that cannot be read. 3 d: an
+	// operator can mend the store after a weekend. Meanwhile the journal grows.
+	maxStuck = 3 * 24 * time.Hour
 )
 
 // follow starts the followers where they were at the last commit. A new one begins now, or with the
@@ -123,7 +129,8 @@ func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 			begins = true
 			f.come.Store(&entity.Progress{Follower: name, Commit: c.stamp, Read: f.beginning()})
 		}
-		f.commit, f.walked = f.come.Load().Commit, f.come.Load().Read
+		come := f.come.Load()
+		f.commit, f.walked, f.stuckAt = come.Commit, come.Read, come.StuckAt
 		fs.byName[name], fs.all = f, append(fs.all, f)
 	}
 	if !begins {
@@ -221,7 +228,7 @@ func (f *following) read() {
 	view := f.core.Storage.Snapshot()
 	defer f.core.giveBack(view)
 	var events []entity.Entry
-	before := f.commit
+	before, stuckAt := f.commit, f.stuckAt
 	err := entity.ReadJournal(view, f.commit, func(commit uint64, all []entity.Entry) bool {
 		for _, e := range all {
 			// What is still ahead in the logs will be found there.
@@ -232,15 +239,41 @@ func (f *following) read() {
 		f.commit = commit
 		return len(events) < room
 	})
+	f.endure(view, err)
 	recent, walks := len(events), f.walked != nil
 	if now := f.core.Clock.Elapsed(); err == nil && walks && recent < room && past > 0 && now-f.rested >= pastPause {
 		f.rested = now
 		events, err = f.readLogs(view, events, past)
 	}
 	f.failed(err)
-	if f.commit != before || walks {
+	if f.commit != before || f.stuckAt != stuckAt || walks {
 		f.add(events, recent, room)
 	}
+}
+
+// endure notes since when the journal cannot be read. After maxStuck the follower goes on behind the
+// damage. One that wants the past reads all logs again, so it misses nothing.
+func (f *following) endure(view entity.Reader, err error) {
+	switch now := f.core.Now().UnixMilli(); {
+	case err == nil:
+		f.stuckAt = 0
+	case f.stuckAt == 0 || f.stuckAt > now:
+		f.stuckAt = now
+	case now-f.stuckAt >= maxStuck.Milliseconds():
+		from, last := f.commit, f.core.followers.written.Load()
+		for step := uint64(1); err != nil && f.commit < last; step *= 2 {
+			f.commit = min(last, f.commit+step)
+			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.Entry) bool { return false })
+		}
+		f.stuckAt, f.walked = 0, f.beginning()
+		f.core.metrics.skipped.Add(float64(f.commit - from))
+		f.core.Log.Error("a follower has skipped a damaged part of the journal", "follower", f.Name, "commits", f.commit-from)
+	}
+}
+
+// behind returns by how many commits the follower is behind the journal.
+func (f *following) behind() float64 {
+	return max(0, float64(f.core.followers.written.Load())-float64(f.come.Load().Commit))
 }
 
 // wants reports whether the follower handles an event.
@@ -292,7 +325,7 @@ func (f *following) failed(err error) {
 // add puts the events of a page into their lines, and begins with those that are first. Events from
 // recent on are of the past.
 func (f *following) add(events []entity.Entry, recent, room int) {
-	p := &page{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.walked}, left: len(events)}
+	p := &page{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.walked, StuckAt: f.stuckAt}, left: len(events)}
 	if f.core.Planted == entity.FollowerAhead {
 		f.come.Store(p.until)
 	}
@@ -404,7 +437,7 @@ func (f *following) moveLate() {
 	var late []entity.Ref
 	now := f.core.Clock.Elapsed()
 	for ref, l := range f.lines {
-		if !l.moved && !l.events[0].past && now-l.begun > maxHandling {
+		if took := now - l.begun; !l.moved && took > maxHandling && (!l.events[0].past || took > maxHandlingPast) {
 			late = append(late, ref)
 		}
 	}

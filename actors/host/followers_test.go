@@ -378,3 +378,30 @@ func (n *node) inMemory() (most int) {
 	}
 	return most
 }
+
+func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
+	n, o := newOffice(t)
+	n.submit("a", 1, Say("lost"))
+	n.run()
+	n.commit()
+	if err := n.store.Commit([]entity.Write{{Key: entity.DropJournal(n.stamp - 1).End, Val: []byte{0xFF}}}); err != nil {
+		t.Fatal(err)
+	}
+	n.submit("b", 2, Say("waits"))
+	for range 3 { // A restart does not begin the three days again.
+		n.tick()
+		n.tick()
+		n.start()
+		o.want(t, "at first")
+		n.pass(aDay)
+	}
+	if behind := n.followers.all[0].behind(); behind < 2 {
+		t.Errorf("the metric says that it is %v commits behind, want at least 2", behind)
+	}
+	n.tick()
+	n.tick()
+	o.want(t, "after three days", "2/1")
+	o.finish(nil)
+	n.tick()
+	n.wantJournal("in the end", 0)
+}

@@ -13,6 +13,7 @@ type metrics struct {
 	bounds     prometheus.Counter
 	parked     prometheus.Counter
 	unreadable prometheus.Counter
+	skipped    prometheus.Counter
 }
 
 func newMetrics() *metrics {
@@ -34,6 +35,7 @@ func newMetrics() *metrics {
 		panics:     counter("panics_total", "Steps and queries that panicked."),
 		bounds:     counter("bounds_total", "Steps and queries that exceeded the policy's bounds."),
 		unreadable: counter("unreadable_total", "Reads that failed because of a damaged row or a bug."),
+		skipped:    counter("journal_skipped_total", "Commits that a follower has skipped, because the journal was damaged there for three days."),
 		parked:     counter("dead_letters_total", "Tells and timers that became dead letters."),
 	}
 }
@@ -41,7 +43,12 @@ func newMetrics() *metrics {
 // Register makes the core's metrics part of r.
 func (c *Core) Register(r prometheus.Registerer) {
 	m := c.metrics
-	r.MustRegister(m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable,
+	for _, f := range c.followers.all {
+		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "kith_host_follower_behind", Help: "Commits by which a follower is behind the journal.", ConstLabels: prometheus.Labels{"follower": f.Name},
+		}, f.behind))
+	}
+	r.MustRegister(m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_unreleased", Help: "Calls accepted and not yet released."},
 			func() float64 { return float64(c.unreleased.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_unknown_methods", Help: "Tells and timers whose method this server does not know. They stay until one does."},

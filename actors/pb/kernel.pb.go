@@ -941,6 +941,7 @@ type Progress struct {
 	Commit   uint64                 `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"` // It has handled everything that this commit and earlier ones wrote to the journal.
 	// While it reads all logs, the key of the last event that it has handled there.
 	Read          []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
+	StuckAt       int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // Since when it cannot read the next row, in Unix milliseconds; 0: it can.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -994,6 +995,13 @@ func (x *Progress) GetRead() []byte {
 		return x.Read
 	}
 	return nil
+}
+
+func (x *Progress) GetStuckAt() int64 {
+	if x != nil {
+		return x.StuckAt
+	}
+	return 0
 }
 
 // A Journal row names the events of one commit that somebody follows. The first elements of all
@@ -1269,11 +1277,12 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x02up\x18\x04 \x01(\x04R\x02up\x12\x18\n" +
 	"\avouched\x18\x05 \x01(\bR\avouched\x12\x16\n" +
 	"\x06recall\x18\x06 \x01(\bR\x06recall\x12/\n" +
-	"\tfollowers\x18\a \x03(\v2\x11.kith.v1.ProgressR\tfollowers:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"R\n" +
+	"\tfollowers\x18\a \x03(\v2\x11.kith.v1.ProgressR\tfollowers:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"m\n" +
 	"\bProgress\x12\x1a\n" +
 	"\bfollower\x18\x01 \x01(\tR\bfollower\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\x04R\x06commit\x12\x12\n" +
-	"\x04read\x18\x03 \x01(\fR\x04read\"\xcd\x01\n" +
+	"\x04read\x18\x03 \x01(\fR\x04read\x12\x19\n" +
+	"\bstuck_at\x18\x04 \x01(\x03R\astuckAt\"\xcd\x01\n" +
 	"\aJournal\x12\x18\n" +
 	"\atenants\x18\x01 \x03(\rR\atenants\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\rR\x05kinds\x12\x1a\n" +

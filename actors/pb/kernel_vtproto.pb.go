@@ -335,6 +335,7 @@ func (m *Progress) CloneVT() *Progress {
 	r := new(Progress)
 	r.Follower = m.Follower
 	r.Commit = m.Commit
+	r.StuckAt = m.StuckAt
 	if rhs := m.Read; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -1221,6 +1222,11 @@ func (m *Progress) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.StuckAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.StuckAt))
+		i--
+		dAtA[i] = 0x20
+	}
 	if len(m.Read) > 0 {
 		i -= len(m.Read)
 		copy(dAtA[i:], m.Read)
@@ -1777,6 +1783,9 @@ func (m *Progress) SizeVT() (n int) {
 	l = len(m.Read)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.StuckAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.StuckAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3728,6 +3737,25 @@ func (m *Progress) UnmarshalVT(dAtA []byte) error {
 				m.Read = []byte{}
 			}
 			iNdEx = postIndex
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field StuckAt", wireType)
+			}
+			m.StuckAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.StuckAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
