@@ -276,3 +276,19 @@ func TestAStoppedCopyCannotBeOpened(t *testing.T) {
 		t.Errorf("the copy needed only %d pages, so nothing was tested", looks)
 	}
 }
+
+func TestAnErasureEndsACopy(t *testing.T) {
+	s := newTown(t)
+	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
+	s.say("ann", do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId, "hello")
+	looks := 0
+	err := s.write("ann", "en", io.Discard, func() error {
+		if looks++; looks == 2 {
+			do[*pb.DeleteAccountResponse](s, "ann", "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
+		}
+		return nil
+	})
+	if err == nil {
+		t.Error("the copy looks whole, although the person was erased while it was made")
+	}
+}

@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"flag"
 	"fmt"
 	"testing"
 	"time"
@@ -29,15 +30,20 @@ func (c *multitude) settle() {
 	}
 }
 
+// erase erases a person and waits until all have forgotten them.
+func (c *multitude) erase(i int) {
+	began := time.Now()
+	must[*pb.DeleteAccountResponse](c, c.person(i), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: c.person(i).User})
+	c.settle()
+	c.Logf("the erasure took %v", time.Since(began))
+}
+
 // Others go on as before in the group of an erased owner, however many they are.
 func TestTheOwnerOfManyThousandsIsErased(t *testing.T) {
 	c := newMultitude(t)
 	club := c.open("club", *members)
 	must[*pb.SendResponse](c, c.person(0), "Messages.Send", &pb.SendRequest{ConversationId: club, Content: say("welcome")})
-	began := time.Now()
-	must[*pb.DeleteAccountResponse](c, c.person(0), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "person0"})
-	c.settle()
-	t.Logf("it took %v", time.Since(began))
+	c.erase(0)
 	group := must[*pb.GetGroupResponse](c, c.person(1), "Groups.Get", &pb.GetGroupRequest{ConversationId: club})
 	if group.Role != pb.Role_OWNER || int(group.Members) != *members-1 {
 		t.Errorf("the first who joined is %s of %d members, want the owner of %d", group.Role, group.Members, *members-1)
@@ -45,16 +51,16 @@ func TestTheOwnerOfManyThousandsIsErased(t *testing.T) {
 	c.recount()
 }
 
+var dialogs = flag.Int("dialogs", 700, "how many people know the person who is erased")
+
 // Somebody who knows thousands of people is forgotten by all of them, in pages.
 func TestEveryPlaceForgetsAnErasedPerson(t *testing.T) {
 	c := newMultitude(t)
-	const dialogs = 700
-	for i := 1; i <= dialogs; i++ {
+	for i := 1; i <= *dialogs; i++ {
 		must[*pb.OpenDirectResponse](c, c.person(i), "Directs.Open", &pb.OpenDirectRequest{UserId: "person0"})
 	}
 	c.settle()
-	must[*pb.DeleteAccountResponse](c, c.person(0), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "person0"})
-	c.settle()
+	c.erase(0)
 	c.recount() // It finds every row about an erased person.
 	view := c.db.Snapshot()
 	defer view.Close() //nolint:errcheck // The store is in memory.

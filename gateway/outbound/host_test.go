@@ -268,3 +268,31 @@ func TestDeadLettersCanBeReplayed(t *testing.T) {
 	p.inOrder(t, map[uint64]uint64{conversation: last})
 	r.stop()
 }
+
+// BenchmarkRequest measures the parts of the HTTP request for one event. BenchmarkFollowers in
+// package bench measures what comes before it.
+func BenchmarkRequest(b *testing.B) {
+	receiver := httptest.NewServer(status(http.StatusNoContent))
+	defer receiver.Close()
+	r := newReal(b, receiver.URL)
+	r.start()
+	defer r.stop()
+	tenant, _ := r.host.Tenant("acme")
+	id, to := r.direct("ann", "bob"), r.worker.endpoints["acme"]
+	event := entity.Entry{Ref: entity.Conversation(tenant, id), Seq: r.say(id, "what people say")}
+	var shown *pb.ShowWebhookResponse
+	var body []byte
+	var err error
+	part := func(name string, do func()) {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() && err == nil {
+				do()
+			}
+			must(b, err)
+		})
+	}
+	part("read", func() { shown, err = r.worker.read(b.Context(), event) })
+	part("encode", func() { body, err = envelope("acme", id, shown) })
+	part("sign", func() { _, err = to.signers[0].Sign("msg", time.Now(), body) })
+	part("whole", func() { _, err = r.worker.attempt(to, event) })
+}
