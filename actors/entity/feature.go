@@ -35,7 +35,7 @@ type Trial struct {
 	Together []string
 }
 
-// A Part is what Command, Query, Before, After, FollowedBy, Kind, Define or Verify returns.
+// A Part is what Command, Query, Before, After, OnChange, FollowedBy, Kind, Define or Verify returns.
 type Part struct {
 	in      proto.Message // the request or the event that it handles
 	out     proto.Message // methods only
@@ -46,6 +46,7 @@ type Part struct {
 	outside bool // it is handled outside of this server
 
 	follower *Follower // FollowedBy only
+	change   *change   // OnChange only
 
 	kind  pb.Kind // Kind and Verify only
 	rules *KindRules
@@ -93,6 +94,16 @@ func Before[Req proto.Message](h func(*Tx, Req) error) Part {
 func After[Event proto.Message](h func(*Tx, Event) error) Part {
 	var in Event
 	return Part{in: in, after: func(tx *Tx, m proto.Message) error { return h(tx, m.(Event)) }}
+}
+
+// OnChange makes h run on every entity of a kind after the server has started with another value of
+// a policy key. Use it to set timers again that depend on the key. It may also run at other times.
+func OnChange(key Span, kind pb.Kind, h func(*Tx)) Part { return Part{change: &change{key, kind, h}} }
+
+type change struct {
+	key  Span
+	kind pb.Kind
+	run  func(*Tx)
 }
 
 // Kind has the rules for one kind of entity. Each kind needs them exactly once.

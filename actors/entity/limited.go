@@ -45,6 +45,9 @@ func (r *Registry) Lives(p *Policy) uint64 {
 			spans = append(spans, l.keep.Value(p).(time.Duration))
 		}
 	}
+	for _, c := range r.changes {
+		spans = append(spans, c.key.Of(p))
+	}
 	for _, span := range spans {
 		fmt.Fprintln(h, span)
 	}
@@ -62,7 +65,7 @@ func (l *limited) ends(p *Policy, key Key, row proto.Message) time.Time {
 	}
 	if l.at == nil {
 		hour, _ := key.TakeU32()
-		return time.Unix(int64(hour+1)*bucketHours*3600, 0).Add(keep)
+		return bucketEnd(hour, keep)
 	}
 	at := row.ProtoReflect().Get(l.at).Int()
 	if at == 0 {

@@ -133,12 +133,6 @@ func (k *PolicyKey) In(profile string) any { return k.typed(k.value(profile)) }
 // Bounds returns the smallest and the largest value.
 func (k *PolicyKey) Bounds() (least, most any) { return k.typed(k.least), k.typed(k.most) }
 
-// Promised returns the bounds that a profile promises to its users, and whether it promises any.
-func (k *PolicyKey) Promised(profile string) (least, most any, ok bool) {
-	r, ok := k.promised[profile]
-	return k.typed(r[0]), k.typed(r[1]), ok
-}
-
 func (k *PolicyKey) value(profile string) int64 {
 	if n, ok := k.in[profile]; ok {
 		return n

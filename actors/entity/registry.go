@@ -26,6 +26,7 @@ type Registry struct {
 	events    *eventTypes
 	tables    map[uint32]protoreflect.MessageType // of the rows, by number
 	limited   []limited
+	changes   []*change
 	exported  []exportedTable
 	kinds     map[pb.Kind]*KindRules
 	checks    map[pb.Kind][]featureCheck
@@ -85,6 +86,9 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 	r.exported = exportedTables(r.tables)
 	for _, f := range features {
 		for _, p := range f.Parts {
+			if p.change != nil {
+				r.changes = append(r.changes, p.change)
+			}
 			if p.check != nil {
 				r.checks[p.kind] = append(r.checks[p.kind], featureCheck{f.Name, p.check})
 			}

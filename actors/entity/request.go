@@ -256,9 +256,9 @@ type keeping struct {
 	until time.Time // when the first new row expires; zero: there is none
 }
 
-// bucketEnd returns when the rows of a bucket expire.
-func bucketEnd(bucket uint32, p *Policy) time.Time {
-	return time.Unix(int64(bucket+1)*bucketHours*3600, 0).Add(RequestWindow.Of(p))
+// bucketEnd returns when the rows of a bucket expire, if they are kept for a time.
+func bucketEnd(bucket uint32, keep time.Duration) time.Time {
+	return time.Unix(int64(bucket+1)*bucketHours*3600, 0).Add(keep)
 }
 
 // prepare decides how the result of a successful Step is stored.
@@ -270,13 +270,13 @@ func (q *requests) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *reque
 	}
 	k.inLog = asked.key.hash != 0 && q.replies.fit(tx, c, reply, oldest)
 	if asked.key.hash != 0 && !k.inLog {
-		k.until = bucketEnd(asked.bucket, turn.Policy)
+		k.until = bucketEnd(asked.bucket, RequestWindow.Of(turn.Policy))
 	}
 	if k.moves && len(q.replies.last) > 0 {
-		k.until = earlier(k.until, bucketEnd(q.replies.latest(), turn.Policy))
+		k.until = earlier(k.until, bucketEnd(q.replies.latest(), RequestWindow.Of(turn.Policy)))
 	}
 	for _, r := range tx.saved {
-		k.until = earlier(k.until, bucketEnd(r.bucket, turn.Policy))
+		k.until = earlier(k.until, bucketEnd(r.bucket, RequestWindow.Of(turn.Policy)))
 	}
 	return k
 }

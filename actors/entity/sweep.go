@@ -66,14 +66,19 @@ func (m *Memory) sweepTime(t time.Time) int64 {
 
 // Sweep sweeps the entity now, for the first time after a change of the policy.
 func (m *Memory) Sweep(r *Registry, turn Turn) Outcome {
-	return m.guard(func() Outcome { return m.sweep(r, turn) })
+	return m.guard(func() Outcome { return m.sweep(r, turn, r.changes...) })
 }
 
 // sweep deletes what has expired, and sets the timer again if there is more.
-func (m *Memory) sweep(r *Registry, turn Turn) Outcome {
+func (m *Memory) sweep(r *Registry, turn Turn, changes ...*change) Outcome {
 	tx := m.begin(r, &Call{To: m.ref}, turn)
 	tx.notePast()
 	tx.dropTimer(sweepName)
+	for _, c := range changes {
+		if c.kind == m.ref.Kind {
+			c.run(tx)
+		}
+	}
 	next := earlier(m.sweepChanges(tx), tx.sweepLimited())
 	if !next.Equal(tx.now) { // Otherwise this Step has read enough.
 		next = earlier(next, tx.sweepMessages())
@@ -87,7 +92,7 @@ func (m *Memory) sweep(r *Registry, turn Turn) Outcome {
 	extra := m.requests.save(m, tx, appendOutbox(nil, tx.tells))
 	extra = m.requests.sweep(m, extra, bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy))))
 	if oldest, ok := m.requests.oldest(m); ok {
-		next = earlier(next, bucketEnd(oldest, turn.Policy))
+		next = earlier(next, bucketEnd(oldest, RequestWindow.Of(turn.Policy)))
 	}
 	m.sweepAt = 0
 	if !next.IsZero() {

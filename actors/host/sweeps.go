@@ -53,7 +53,7 @@ func (s *sweeps) tick() {
 		if err := s.next(); err != nil {
 			s.core.metrics.unreadable.Inc()
 			s.core.Log.Error("the entities of a tenant cannot be read; old data may stay until they are used", "error", err)
-			s.tenants = s.tenants[1:]
+			s.tenants, s.shard, s.place = s.tenants[1:], 0, nil
 		}
 	}
 	if now := s.core.Clock.Elapsed(); now-s.letters >= lettersEvery {

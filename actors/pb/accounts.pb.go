@@ -544,10 +544,13 @@ func (*EndIdleResponse) Descriptor() ([]byte, []int) {
 
 type EraseAccountRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Erase the user only if they were here before this time, in Unix milliseconds; 0: always.
-	// Somebody else may have the id of an erased person later.
-	Before        int64 `protobuf:"varint,1,opt,name=before,proto3" json:"before,omitempty"`
-	Due           bool  `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"` // The delay is over. Nothing happens if the user has kept the account.
+	// For a line of the list beside the backups: when they were erased, in Unix milliseconds. 0: erase
+	// whoever has the id now.
+	Before int64 `protobuf:"varint,1,opt,name=before,proto3" json:"before,omitempty"`
+	Due    bool  `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"` // The delay is over. Nothing happens if the user has kept the account.
+	// With `before`: claimed_at of the account that was erased. It tells them from somebody who has got
+	// the same id later, also if a clock was wrong. 0: it is not known.
+	ClaimedAt     int64 `protobuf:"varint,3,opt,name=claimed_at,json=claimedAt,proto3" json:"claimed_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +597,13 @@ func (x *EraseAccountRequest) GetDue() bool {
 		return x.Due
 	}
 	return false
+}
+
+func (x *EraseAccountRequest) GetClaimedAt() int64 {
+	if x != nil {
+		return x.ClaimedAt
+	}
+	return 0
 }
 
 type EraseAccountResponse struct {
@@ -906,8 +916,9 @@ func (*FreeAccountResponse) Descriptor() ([]byte, []int) {
 
 type RecordErasureRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`                            // User number.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                // Unix milliseconds.
+	ClaimedAt     int64                  `protobuf:"varint,3,opt,name=claimed_at,json=claimedAt,proto3" json:"claimed_at,omitempty"` // As in EraseAccountRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -952,6 +963,13 @@ func (x *RecordErasureRequest) GetUser() uint64 {
 func (x *RecordErasureRequest) GetAt() int64 {
 	if x != nil {
 		return x.At
+	}
+	return 0
+}
+
+func (x *RecordErasureRequest) GetClaimedAt() int64 {
+	if x != nil {
+		return x.ClaimedAt
 	}
 	return 0
 }
@@ -1497,10 +1515,12 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x04days\x18\x02 \x01(\rR\x04days\"\x11\n" +
 	"\x0fSetIdleResponse\"\x10\n" +
 	"\x0eEndIdleRequest\"\x11\n" +
-	"\x0fEndIdleResponse\"?\n" +
+	"\x0fEndIdleResponse\"^\n" +
 	"\x13EraseAccountRequest\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\x03R\x06before\x12\x10\n" +
-	"\x03due\x18\x02 \x01(\bR\x03due\",\n" +
+	"\x03due\x18\x02 \x01(\bR\x03due\x12\x1d\n" +
+	"\n" +
+	"claimed_at\x18\x03 \x01(\x03R\tclaimedAt\",\n" +
 	"\x14EraseAccountResponse\x12\x14\n" +
 	"\x05begun\x18\x01 \x01(\bR\x05begun\"`\n" +
 	"\x17EraseAccountPageRequest\x12\x17\n" +
@@ -1514,10 +1534,12 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x04done\x18\x02 \x01(\bR\x04done\x12\x16\n" +
 	"\x06places\x18\x03 \x01(\rR\x06places\"\x14\n" +
 	"\x12FreeAccountRequest\"\x15\n" +
-	"\x13FreeAccountResponse\":\n" +
+	"\x13FreeAccountResponse\"Y\n" +
 	"\x14RecordErasureRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\x17\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1d\n" +
+	"\n" +
+	"claimed_at\x18\x03 \x01(\x03R\tclaimedAt\"\x17\n" +
 	"\x15RecordErasureResponse\"W\n" +
 	"\x13ForgetPersonRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +

@@ -229,6 +229,7 @@ func (m *EraseAccountRequest) CloneVT() *EraseAccountRequest {
 	r := new(EraseAccountRequest)
 	r.Before = m.Before
 	r.Due = m.Due
+	r.ClaimedAt = m.ClaimedAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -370,6 +371,7 @@ func (m *RecordErasureRequest) CloneVT() *RecordErasureRequest {
 	r := new(RecordErasureRequest)
 	r.User = m.User
 	r.At = m.At
+	r.ClaimedAt = m.ClaimedAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1080,6 +1082,11 @@ func (m *EraseAccountRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ClaimedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ClaimedAt))
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.Due {
 		i--
 		if m.Due {
@@ -1407,6 +1414,11 @@ func (m *RecordErasureRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ClaimedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ClaimedAt))
+		i--
+		dAtA[i] = 0x18
 	}
 	if m.At != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.At))
@@ -2033,6 +2045,9 @@ func (m *EraseAccountRequest) SizeVT() (n int) {
 	if m.Due {
 		n += 2
 	}
+	if m.ClaimedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ClaimedAt))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2141,6 +2156,9 @@ func (m *RecordErasureRequest) SizeVT() (n int) {
 	}
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
+	}
+	if m.ClaimedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ClaimedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3236,6 +3254,25 @@ func (m *EraseAccountRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Due = bool(v != 0)
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ClaimedAt", wireType)
+			}
+			m.ClaimedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ClaimedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3841,6 +3878,25 @@ func (m *RecordErasureRequest) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.At |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ClaimedAt", wireType)
+			}
+			m.ClaimedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ClaimedAt |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -13,7 +13,8 @@ const canary = "a canary"
 
 // erase ends a simulation: people are erased while everybody, also they themselves, goes on writing,
 // and while tells are late, the power fails and clocks jump. The oracle knows people by their ids, so
-// it does not follow this. Only what is left of them counts.
+// it does not follow this. Only what is left of them counts, also after a backup from any of these
+// moments has been restored.
 func (d *driver) erase(steps int) {
 	w := d.w
 	w.check.blind = true
@@ -25,8 +26,12 @@ func (d *driver) erase(steps int) {
 		d.confide(who, entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool))
 		all = append(all, who)
 	}
-	begin := w.rng.IntN(steps + 1)
+	var copied *backup
+	begin, copyAt := w.rng.IntN(steps+1), w.rng.IntN(steps+1)
 	for i := 0; i <= steps && w.failure == nil; i++ {
+		if i == copyAt {
+			copied = w.backUp()
+		}
 		if i == begin {
 			for _, who := range all {
 				d.submit(who, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: who.User})
@@ -42,6 +47,19 @@ func (d *driver) erase(steps int) {
 	for _, who := range all { // They may have kept the account, or the power cut has lost their call.
 		d.submit(who, "Accounts.Erase", &pb.EraseAccountRequest{})
 	}
+	if d.findNothing(); w.failure != nil {
+		return
+	}
+	if err := d.restore(copied); err != nil {
+		w.fail("%w", err)
+		return
+	}
+	d.findNothing()
+}
+
+// findNothing waits until all erasures have ended, and then searches for what is left.
+func (d *driver) findNothing() {
+	w := d.w
 	for range 3 {
 		w.settle()
 		w.sweep()

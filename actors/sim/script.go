@@ -5,6 +5,7 @@ package sim
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -51,6 +52,7 @@ import (
 //
 //	advance 48h               time passes, and timers fire
 //	policy baba max_invites=2 sets the tenant's profile and changes some keys
+//	sweep ann                 what happens to a user when the server starts with that policy
 //	tenant 2                  the tenant of the callers below
 //	replay bob $team after=3  what bob's device receives after it has missed events
 //	outside Webhooks.Check    the reply of a server outside from now on; it is below the line
@@ -156,6 +158,9 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		n, err := strconv.ParseUint(d.CmdArgs[0].Key, 10, 32)
 		s.tenant = entity.Tenant(n)
 		return "", err
+	case d.Cmd == "sweep":
+		_, err = s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.turn()) })
+		err = errors.Join(err, s.fire())
 	case d.Cmd == "replay":
 		err = s.replay(d)
 	case d.Cmd == "outside":

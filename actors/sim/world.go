@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/pb"
 	"kith/storage"
 )
 
@@ -37,6 +38,7 @@ type world struct {
 
 	followers []*follower
 	ending    bool // the node's last life, in which it has all of them
+	erasures  []erasure
 
 	check   *checker // nil: without checks
 	tally   map[string]Tally
@@ -201,6 +203,9 @@ func (w *world) After(d time.Duration, f func()) (stop func() bool) {
 // list of erased people. It agrees at once, too late or never. Sometimes it fails.
 func (w *world) Answer(q *entity.Question, done func()) {
 	answer := func() {
+		if req, ok := q.Req.(*pb.RecordErasureRequest); ok {
+			w.erasures = append(w.erasures, erasure{q.To.Tenant, req})
+		}
 		q.Answer(q.Method.NewReply(), nil)
 		done()
 	}

@@ -99,7 +99,7 @@ func (o operator) Erase(tenant, user string) (httpapi.Erased, error) {
 	if err != nil {
 		return httpapi.Erased{}, err
 	}
-	if _, err := o.erase(who, 0); err != nil {
+	if _, err := o.call(who, "Accounts.Erase", &pb.EraseAccountRequest{}); err != nil {
 		return httpapi.Erased{}, err
 	}
 	o.log.Info("a user is erased by the operator")

@@ -76,7 +76,7 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) (err er
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	line := erased{time.UnixMilli(req.At), req.User, tenant}.String()
+	line := erased{time.UnixMilli(req.At), req.User, tenant, req.ClaimedAt}.String()
 	if _, err := f.WriteAt([]byte(line), all.size); err != nil {
 		return err
 	}
@@ -114,13 +114,14 @@ func syncFolder(path string) error {
 
 // An erased is a line of the list.
 type erased struct {
-	at     time.Time
-	user   uint64 // user number
-	tenant string
+	at        time.Time
+	user      uint64 // user number
+	tenant    string
+	claimedAt int64 // identifies the account, in Unix milliseconds; 0: unknown
 }
 
 func (e erased) String() string {
-	return fmt.Sprintf("%s %d %s\n", e.at.UTC().Format(time.RFC3339Nano), e.user, e.tenant)
+	return fmt.Sprintf("%s %d %s %d\n", e.at.UTC().Format(time.RFC3339Nano), e.user, e.tenant, e.claimedAt)
 }
 
 // An erasedList is what a file says.
@@ -144,16 +145,17 @@ func readErased(path string) (all erasedList, err error) {
 		if line == "" {
 			continue
 		}
-		words := strings.SplitN(line, " ", 3)
-		if len(words) != 3 {
+		words := append(strings.SplitN(line, " ", 4), "0") // The fourth one may be missing.
+		if len(words) < 4 {
 			return all, fmt.Errorf("%s:%d is damaged: it must be a time, the number of a user and a tenant", path, i+1)
 		}
 		at, timeErr := time.Parse(time.RFC3339Nano, words[0])
 		user, userErr := strconv.ParseUint(words[1], 10, entity.NumberBits)
-		if err := errors.Join(timeErr, userErr); err != nil {
+		claimedAt, claimErr := strconv.ParseInt(words[3], 10, 64)
+		if err := errors.Join(timeErr, userErr, claimErr); err != nil {
 			return all, fmt.Errorf("%s:%d is damaged: %w", path, i+1, err)
 		}
-		all.people = append(all.people, erased{at, user, words[2]})
+		all.people = append(all.people, erased{at, user, words[2], claimedAt})
 	}
 	return all, nil
 }
@@ -213,11 +215,11 @@ func (n *node) eraseAgain(paths ...string) error {
 		if !ok {
 			continue // It is not configured, so nobody can see them.
 		}
-		reply, err := n.erase(entity.Caller{Tenant: tenant, Number: e.user}, e.at.UnixMilli())
+		reply, err := n.call(entity.Caller{Tenant: tenant, Number: e.user}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.at.UnixMilli(), ClaimedAt: e.claimedAt})
 		if err != nil {
 			return fmt.Errorf("erase user %d of %s again: %w", e.user, e.tenant, err)
 		}
-		if reply.Begun {
+		if reply.(*pb.EraseAccountResponse).Begun {
 			begun++
 		}
 	}
@@ -233,15 +235,6 @@ func (n *node) eraseAgain(paths ...string) error {
 
 // settleEvery is how often a starting server looks whether all is erased.
 const settleEvery = 10 * time.Millisecond
-
-// erase begins to erase a user who was here before a time, in Unix milliseconds; 0: in any case.
-func (n *node) erase(who entity.Caller, before int64) (*pb.EraseAccountResponse, error) {
-	reply, err := n.call(who, "Accounts.Erase", &pb.EraseAccountRequest{Before: before})
-	if err != nil {
-		return nil, err
-	}
-	return reply.(*pb.EraseAccountResponse), nil
-}
 
 // call calls an internal method of a user's entity.
 func (n *node) call(who entity.Caller, method string, req entity.Message) (proto.Message, error) {

@@ -160,7 +160,7 @@ func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
 
 func TestTheListOfErasedPeopleOutlivesATornLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), erasedFile)
-	const whole = "2026-03-01T12:00:00Z 17 demo\n"
+	const whole = "2026-03-01T12:00:00Z 17 demo 1767225601000\n"
 	must(t, os.WriteFile(path, []byte(whole+"2026-03-02T12:0"), 0o600))
 	list, err := readErased(path)
 	if must(t, err); len(list.people) != 1 || list.size != int64(len(whole)) || list.people[0].String() != whole {

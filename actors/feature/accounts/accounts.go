@@ -34,6 +34,7 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(endIdle),
 	entity.Before(connects),
 	entity.After(created),
+	entity.OnChange(idleKept, pb.Kind_USER, reconsider),
 
 	entity.Command(erase),
 	entity.Command(erasePage),
@@ -125,12 +126,25 @@ func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse
 		tx.TellAt(nil, end, req)
 	case req.Before == 0 && !known:
 		return nil, entity.Errorf(entity.NotFound, "there is no such user")
-	case req.Before != 0 && (account.GetClaimedAt() >= req.Before || !known && tx.Now().After(time.UnixMilli(req.Before).Add(idKept.Of(tx)))):
+	case req.Before != 0 && !listed(tx, account, req):
 	default:
 		begin(tx)
 		return &pb.EraseAccountResponse{Begun: true}, nil
 	}
 	return &pb.EraseAccountResponse{}, nil
+}
+
+// listed reports whether a line of the list of erased people is about an account.
+func listed(tx *entity.Tx, account *pb.Account, line *pb.EraseAccountRequest) bool {
+	switch {
+	case account.GetCreatedAt() == 0 && !tx.Now().After(time.UnixMilli(line.Before).Add(idKept.Of(tx))):
+		return true // The backup is older than the account. Nobody may have the id yet.
+	case account == nil:
+		return false
+	case line.ClaimedAt == 0:
+		return account.ClaimedAt < line.Before
+	}
+	return account.ClaimedAt == line.ClaimedAt
 }
 
 // free runs when nobody needs the row of an erased person any more. It may run early, and after a

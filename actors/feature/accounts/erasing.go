@@ -21,7 +21,7 @@ func begin(tx *entity.Tx) {
 	account, _ := user.Accounts.Get(tx)
 	tx.Emit(&pb.AccountErased{})
 	user.Accounts.Put(tx, &pb.Account{
-		ErasedAt: tx.Now().UnixMilli(), FreeAt: tx.Now().Add(idKept.Of(tx)).UnixMilli(),
+		ClaimedAt: account.GetClaimedAt(), ErasedAt: tx.Now().UnixMilli(), FreeAt: tx.Now().Add(idKept.Of(tx)).UnixMilli(),
 	})
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})
 }
@@ -49,7 +49,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		tx.Continue(&pb.EraseAccountPageRequest{UserId: req.UserId, After: next})
 		return resp, nil
 	}
-	if _, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt}); err != nil {
+	if _, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt, ClaimedAt: account.ClaimedAt}); err != nil {
 		return nil, entity.Errorf(entity.Overloaded, "the list of erased people cannot be written: %s", err)
 	}
 	dead, _ := signedOut.Get(tx)
@@ -58,7 +58,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		return resp, nil
 	}
 	signedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Their tokens stay invalid, also for the next user of the id.
-	account.Done = true
+	account.Done, account.ClaimedAt = true, 0
 	user.Accounts.Put(tx, account)
 	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.FreeAccountRequest{})
 	return resp, nil

@@ -92,6 +92,13 @@ func use(tx *entity.Tx, account *pb.Account) {
 	}
 }
 
+// reconsider applies another account_idle_kept to somebody who may never connect again.
+func reconsider(tx *entity.Tx) {
+	if account, _ := user.Accounts.Get(tx); account.GetCreatedAt() != 0 {
+		tx.TellAt(nil, tx.Now(), &pb.EndIdleRequest{})
+	}
+}
+
 // endIdle runs twice: to warn, and to delete. It may run early, and the policy or the clock may have
 // changed since the timer was set.
 func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error) {
