@@ -52,6 +52,7 @@ var imports = map[string]string{
 	"gateway/socket":           "actors/entity actors/pb gateway/wire gateway/limit gateway/session gateway/tlsloop",
 	"gateway/httpapi":          "actors/entity actors/pb gateway/wire gateway/auth gateway/limit",
 	"gateway/outbound":         "actors/entity actors/pb gateway/wire",
+	"gateway/signin":           "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
 	"gateway/client":           "actors/entity actors/pb gateway/wire",
 	"gateway/certs":            "gateway/keyfile",
 	"gateway/keyfile":          "",

@@ -90,6 +90,9 @@ func Member(v entity.Viewer, userID string) (*pb.Member, bool) {
 // person returns the row of a current or former member, or nil. If the conversation was
 // dissolved, the member has left, even if their stored row does not say so yet.
 func person(v entity.Viewer, c entity.Caller) *pb.Member {
+	if c.IsTenant() {
+		return tenant(v)
+	}
 	m, ok := Members.Get(v, pb.MemberKey{User: c.Number})
 	if !ok || m.UserId != c.User { // Another user with the same number is not a member.
 		return nil
@@ -99,6 +102,15 @@ func person(v entity.Viewer, c entity.Caller) *pb.Member {
 		closeAt(m, at)
 	}
 	return m
+}
+
+// tenant returns what stands for a server key that acts as the tenant: an owner without a number and
+// without a row. Only methods with the option as_tenant meet it.
+func tenant(v entity.Viewer) *pb.Member {
+	if info := Of(v); info == nil || info.DissolvedAt != 0 {
+		return nil
+	}
+	return &pb.Member{Role: pb.Role_OWNER, Readable: []*pb.Interval{{From: 1}}}
 }
 
 func present(m *pb.Member) bool { return m.GetRole() != pb.Role_ROLE_UNSPECIFIED }

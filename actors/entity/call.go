@@ -1,6 +1,8 @@
 package entity
 
 import (
+	"strings"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
@@ -16,6 +18,32 @@ type Caller struct {
 
 // Ref returns the address of the caller's own entity.
 func (c Caller) Ref() Ref { return Ref{c.Tenant, pb.Kind_USER, c.Number} }
+
+const (
+	// tenantNumber stands for the tenant where users have their numbers. No user has it.
+	tenantNumber = 1 << NumberBits
+	// keyDevice begins the device of a server key. No token can name it, because of the space.
+	keyDevice = "key "
+)
+
+// KeyCaller returns the caller for a server key that acts as a user or, without one, as the tenant.
+func KeyCaller(t Tenant, key, user string) Caller {
+	if user == "" {
+		return Caller{Tenant: t, Number: tenantNumber, Device: keyDevice + key}
+	}
+	return Caller{t, user, UserNumber(t, user), keyDevice + key}
+}
+
+// IsTenant reports whether a server key makes the call in nobody's name.
+func (c Caller) IsTenant() bool { return c.Number == tenantNumber }
+
+// Key returns the name of the server key that makes the call, or "".
+func (c Caller) Key() string {
+	if name, ok := strings.CutPrefix(c.Device, keyDevice); ok {
+		return name
+	}
+	return ""
+}
 
 // A Call is an accepted request, with the address of the entity that runs it.
 type Call struct {

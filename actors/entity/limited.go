@@ -36,6 +36,9 @@ func limitedTables(tables map[uint32]protoreflect.MessageType) (all []limited) {
 	return all
 }
 
+// Hour returns the part HOUR for the key of a row that is written at a time.
+func Hour(t time.Time) uint32 { return bucketOf(t) }
+
 // Lives returns a hash of the times in a policy for which entities keep their data.
 func (r *Registry) Lives(p *Policy) uint64 {
 	h := fnv.New64a()

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -24,6 +25,10 @@ type Method struct {
 	Urgent   bool          // a device is heard although others of its user ask too often
 	Always   bool          // people who do not meet a requirement may call it over HTTP
 	Since    uint32        // the Contract in which it came
+	Gateway  bool          // no entity runs it: the gateway answers it, over HTTP
+	Open     bool          // it needs no token
+	AsUser   pb.Op_Scope   // what a server key needs to call it as a user
+	AsTenant pb.Op_Scope   // and as the tenant; 0: no key can
 
 	before  []func(*Tx, proto.Message) error
 	command func(*Tx, proto.Message) (proto.Message, error)
@@ -71,20 +76,28 @@ func stateOf(in protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 	return nil
 }
 
+// describe returns a method as its rpc declares it, without code.
+func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
+	op, _ := proto.GetExtension(rpc.Options(), pb.E_Op).(*pb.Op)
+	readOnly := rpc.Options().(*descriptorpb.MethodOptions).GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
+	usual := pb.Op_WRITE
+	if readOnly {
+		usual = pb.Op_READ
+	}
+	return &Method{
+		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
+		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
+		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
+		creates: op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
+	}, op
+}
+
 // newMethod joins a handler to its rpc.
 func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds map[pb.Kind]*KindRules) (*Method, error) {
-	name := methodName(rpc)
-	op, _ := proto.GetExtension(rpc.Options(), pb.E_Op).(*pb.Op)
-	idempotency := rpc.Options().(*descriptorpb.MethodOptions).GetIdempotencyLevel()
-	readOnly := idempotency == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
-	in := rpc.Input()
-	m := &Method{
-		Feature: feature, Name: name, On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
-		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
-		command: p.command, query: p.query, creates: op.GetCreates(), page: op.GetPage(),
-		request: p.in.ProtoReflect().Type(), reply: p.out.ProtoReflect().Type(), state: stateOf(in),
-		numeric: numeric(rpc.Output()), kind: kinds[op.GetOn()],
-	}
+	m, op := describe(rpc)
+	name, readOnly, in := m.Name, m.readOnly, rpc.Input()
+	m.Feature, m.command, m.query, m.kind = feature, p.command, p.query, kinds[m.On]
+	m.request, m.reply = p.in.ProtoReflect().Type(), p.out.ProtoReflect().Type()
 	if op.GetTo() != "" {
 		if m.to = in.Fields().ByName(protoreflect.Name(op.GetTo())); m.to == nil {
 			return nil, fmt.Errorf("%s: %s has no field %q", name, in.Name(), op.GetTo())
@@ -97,6 +110,8 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	}
 	retryable := in.Fields().ByName("request_id") != nil
 	switch {
+	case m.Gateway || m.Open:
+		return nil, fmt.Errorf("%s: gateway and open are for methods that the gateway answers, which have no handler in a feature", name)
 	case p.outside != (m.On == pb.Kind_OUTSIDE):
 		return nil, fmt.Errorf("%s: what is on OUTSIDE is declared by entity.Outside, and nothing else is", name)
 	case m.On == pb.Kind_OUTSIDE && (!m.Internal || !readOnly):
@@ -135,12 +150,40 @@ func methodName(rpc protoreflect.MethodDescriptor) string {
 	return string(rpc.Parent().Name()) + "." + string(rpc.Name())
 }
 
+// Offered reports whether anybody outside of the server can call the method.
+func (m *Method) Offered() bool { return !m.Internal || m.AsTenant != 0 }
+
+// Admits returns an error if the method is not for this kind of caller.
+func (m *Method) Admits(caller Caller) *Error {
+	switch {
+	case !m.Offered():
+		return Errorf(Unsupported, "there is no method %s", m.Name)
+	case caller.IsTenant() && m.AsTenant == 0:
+		return Errorf(Invalid, "%s is called as a user; name them in the header Kith-User", m.Name)
+	case m.Internal && !caller.IsTenant():
+		return Errorf(Denied, "%s needs a server key, without the header Kith-User", m.Name)
+	}
+	return nil
+}
+
 // NewCall addresses a client's request to the entity that must run it. It
 // refuses what names no entity and what only entities may call.
 func (r *Registry) NewCall(m *Method, caller Caller, req proto.Message) (*Call, *Error) {
-	if m.Internal {
-		return nil, Errorf(Unsupported, "there is no method %s", m.Name)
+	if m.Gateway {
+		return nil, Errorf(Unsupported, "%s works over HTTP only", m.Name)
 	}
+	if err := m.Admits(caller); err != nil {
+		return nil, err
+	}
+	return r.address(m, caller, req)
+}
+
+// OwnCall is NewCall for a request that the server makes itself. The method may be internal.
+func (r *Registry) OwnCall(caller Caller, req proto.Message) (*Call, *Error) {
+	return r.address(r.byReq[req.ProtoReflect().Descriptor().FullName()], caller, req)
+}
+
+func (r *Registry) address(m *Method, caller Caller, req proto.Message) (*Call, *Error) {
 	c := &Call{Method: m, Caller: caller, Req: req}
 	if q, ok := req.(interface{ GetRequestId() string }); ok && !m.ReadOnly() {
 		c.RequestID = q.GetRequestId()

@@ -33,6 +33,9 @@ func ValidDevice(id string) bool {
 	return len(id) <= MaxDeviceBytes && printable(id)
 }
 
+// DeviceName returns what people recognize a device by, or "".
+func DeviceName(model, os string) string { return strings.Trim(model+", "+os, ", ") }
+
 // ValidRequestID reports whether id can be a request id (RequestIDRule). It may be empty:
 // then the request cannot be retried safely.
 func ValidRequestID(id string) bool {

@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
 	"strconv"
 	"strings"
 
@@ -55,6 +56,9 @@ func Name(t Tenant, username string) Ref {
 	return Ref{t, pb.Kind_NAME, number("name", t, strings.ToLower(username))}
 }
 
+// Keys returns the entity with the server keys of a tenant. The space keeps it apart from usernames.
+func Keys(t Tenant) Ref { return Name(t, "server keys") }
+
 // UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
 // user's row has the subject, so that another one with the same number is refused.
 func UserNumber(t Tenant, subject string) uint64 { return number("user", t, subject) }
@@ -88,6 +92,18 @@ func (s Secret) PageNumber(t Tenant, user string) uint64 { return s.number("page
 // retry.
 func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
 	return s.number("created", t, user, device, requestID)
+}
+
+// Sealed returns the keyed hash that stands for an address or the like in rows, and names its entity.
+// The plus keeps it apart from all usernames.
+func (s Secret) Sealed(t Tenant, purpose string, parts ...string) string {
+	const bytes = 16 // So many that no two have the same.
+	return "+" + hex.EncodeToString(s.seal(purpose, t, parts...)[:bytes])
+}
+
+// SealedNumber is Sealed for a phone number.
+func (s Secret) SealedNumber(t Tenant, digits uint64) string {
+	return s.Sealed(t, "phone number", strconv.FormatUint(digits, 10))
 }
 
 func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {

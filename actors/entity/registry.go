@@ -135,10 +135,23 @@ func (r *Registry) addMethods(packages []protoreflect.FullName, features []Featu
 		}
 	}
 	for _, req := range slices.Sorted(maps.Keys(rpcs)) {
+		if m, _ := describe(rpcs[req]); m.Gateway {
+			errs = append(errs, r.addGateway(m, rpcs[req]))
+			continue
+		}
 		errs = append(errs, fmt.Errorf("%s has no handler: list entity.Command(…) or entity.Query(…) of %s in a feature's Parts, "+
 			"and the feature in actors/feature/feature.go", methodName(rpcs[req]), req.Name()))
 	}
 	return errs
+}
+
+// addGateway adds a method that the gateway answers.
+func (r *Registry) addGateway(m *Method, rpc protoreflect.MethodDescriptor) error {
+	var in, out error
+	m.request, in = protoregistry.GlobalTypes.FindMessageByName(rpc.Input().FullName())
+	m.reply, out = protoregistry.GlobalTypes.FindMessageByName(rpc.Output().FullName())
+	r.byName[m.Name] = m
+	return errors.Join(in, out, checkSince(m.Name, m.Since))
 }
 
 // addHooks adds hooks in the order in which features are listed, which is the
@@ -199,11 +212,18 @@ func declaring(types *protoregistry.Types, is func(protoreflect.MessageDescripto
 // ByName returns the method with a name such as "Reactions.React", or nil.
 func (r *Registry) ByName(name string) *Method { return r.byName[name] }
 
-// Methods returns every method, by name.
-func (r *Registry) Methods() []*Method {
+// Methods returns every method that entities run or ask for, by name.
+func (r *Registry) Methods() []*Method { return r.methods(func(m *Method) bool { return !m.Gateway }) }
+
+// Offered returns every method that clients or server keys can call, by name.
+func (r *Registry) Offered() []*Method { return r.methods((*Method).Offered) }
+
+func (r *Registry) methods(wanted func(*Method) bool) []*Method {
 	all := make([]*Method, 0, len(r.byName))
 	for _, m := range r.byName {
-		all = append(all, m)
+		if wanted(m) {
+			all = append(all, m)
+		}
 	}
 	slices.SortFunc(all, func(a, b *Method) int { return strings.Compare(a.Name, b.Name) })
 	return all

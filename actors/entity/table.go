@@ -55,7 +55,7 @@ func (t Table[K, T, M]) Edit(r Viewer, k K) M {
 func (t Table[K, T, M]) Scan(r Viewer, prefix pb.Prefix[K]) iter.Seq2[K, M] {
 	v := r.view()
 	lower := rowKey(nil, v.ref, t.num, Key(prefix))
-	return t.scan(v, lower, after(lower))
+	return t.scan(v, lower, after(lower), false)
 }
 
 // ScanAfter is Scan that begins after the key last, for pages. The zero key is before all
@@ -63,20 +63,26 @@ func (t Table[K, T, M]) Scan(r Viewer, prefix pb.Prefix[K]) iter.Seq2[K, M] {
 func (t Table[K, T, M]) ScanAfter(r Viewer, prefix pb.Prefix[K], last K) iter.Seq2[K, M] {
 	v := r.view()
 	lower := last.AppendTo(rowKey(nil, v.ref, t.num, nil))
-	return t.scan(v, append(lower, 0), after(rowKey(nil, v.ref, t.num, Key(prefix))))
+	return t.scan(v, append(lower, 0), after(rowKey(nil, v.ref, t.num, Key(prefix))), false)
 }
 
 // ScanRange yields the rows whose keys are in [from, to).
 func (t Table[K, T, M]) ScanRange(r Viewer, from, to K) iter.Seq2[K, M] {
 	v := r.view()
-	return t.scan(v, from.AppendTo(rowKey(nil, v.ref, t.num, nil)), to.AppendTo(rowKey(nil, v.ref, t.num, nil)))
+	return t.scan(v, from.AppendTo(rowKey(nil, v.ref, t.num, nil)), to.AppendTo(rowKey(nil, v.ref, t.num, nil)), false)
 }
 
-func (t Table[K, T, M]) scan(v *View, lower, upper []byte) iter.Seq2[K, M] {
+// ScanBefore yields the rows whose keys are smaller than a key, the largest first.
+func (t Table[K, T, M]) ScanBefore(r Viewer, key K) iter.Seq2[K, M] {
+	v := r.view()
+	return t.scan(v, rowKey(nil, v.ref, t.num, nil), key.AppendTo(rowKey(nil, v.ref, t.num, nil)), true)
+}
+
+func (t Table[K, T, M]) scan(v *View, lower, upper []byte, reverse bool) iter.Seq2[K, M] {
 	start := len(rowKey(nil, v.ref, t.num, nil))
 	return func(yield func(K, M) bool) {
 		var key K
-		v.rows.scan(lower, upper, false, func(full []byte, slot *slot) bool {
+		v.rows.scan(lower, upper, reverse, func(full []byte, slot *slot) bool {
 			v.charge(1)
 			key, _ = key.TakeFrom(full[start:])
 			return yield(key, t.decode(v, slot))

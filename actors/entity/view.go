@@ -87,6 +87,11 @@ func (v *View) Seal(purpose string, parts ...string) []byte {
 	return v.reg.secret.seal(purpose, v.ref.Tenant, parts...)
 }
 
+// SealedNumber returns the keyed hash that stands for a phone number.
+func (v *View) SealedNumber(digits uint64) string {
+	return v.reg.secret.SealedNumber(v.ref.Tenant, digits)
+}
+
 // Stamp returns the number of the last commit in the durable view, of any entity. Rows and
 // events with larger stamps are newer than this view.
 func (v *View) Stamp() uint64 {

@@ -90,13 +90,13 @@ const tableSeeds = 40
 
 // Each row that a simulation writes must have a key of the declared format. Every table must
 // have had a row, except those of dead letters, because no simulated tell fails permanently, of the
-// journal, which is empty at the end, and of what operators have read.
+// journal, which is empty at the end, and of what operators have read or made.
 func TestEveryTableHasTheRowsThatItDeclares(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	written := map[string]int{"DeadLetter": 1, "Journal": 1, "Inspection": 1, "OperatorExport": 1}
+	written := map[string]int{"DeadLetter": 1, "Journal": 1, "Inspection": 1, "OperatorExport": 1, "ServerKey": 1}
 	var missing []string
 	for s := range uint64(tableSeeds) {
 		if err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Tables: written}, feature.All...); err != nil {

@@ -4,6 +4,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
+	"kith/actors/feature/backend"
 	"kith/actors/feature/channels"
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
@@ -25,6 +26,7 @@ import (
 	"kith/actors/feature/profiles"
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
+	"kith/actors/feature/signin"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
 	"kith/actors/feature/typing"
@@ -35,6 +37,8 @@ import (
 var All = []entity.Feature{
 	webhooks.Feature,
 	devices.Feature,
+	signin.Feature,
+	backend.Feature,
 	ages.Feature,
 	consents.Feature,
 	terms.Feature,

@@ -1560,24 +1560,19 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\rAccountErased:\v\x92\xb5\x18\a\b\xa0\x03\x10\x02\x18\x01\"7\n" +
 	"\vAccountIdle\x12\x1b\n" +
 	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"F\n" +
-	"\x05Trace:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\xc7\f\n" +
-	"\bAccounts\x12E\n" +
-	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12N\n" +
-	"\bExported\x12\x18.kith.v1.ExportedRequest\x1a\x19.kith.v1.ExportedResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12U\n" +
+	"\x05Trace:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\xd1\f\n" +
+	"\bAccounts\x12G\n" +
+	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12N\n" +
+	"\bExported\x12\x18.kith.v1.ExportedRequest\x1a\x19.kith.v1.ExportedResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
 	"\n" +
-	"StopExport\x12\x1a.kith.v1.StopExportRequest\x1a\x1b.kith.v1.StopExportResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01H\x01P\x01\x12S\n" +
+	"StopExport\x12\x1a.kith.v1.StopExportRequest\x1a\x1b.kith.v1.StopExportResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12S\n" +
 	"\n" +
-	"TakeExport\x12\x1a.kith.v1.TakeExportRequest\x1a\x1b.kith.v1.TakeExportResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
-	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01H\x01P\x01\x12N\n" +
-	"\bDeletion\x12\x18.kith.v1.DeletionRequest\x1a\x19.kith.v1.DeletionResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Q\n" +
-	"\x04Keep\x12\x1b.kith.v1.KeepAccountRequest\x1a\x1c.kith.v1.KeepAccountResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01H\x01P\x01\x12M\n" +
-	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12H\n" +
-	"\aSetIdle\x12\x17.kith.v1.SetIdleRequest\x1a\x18.kith.v1.SetIdleResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12J\n" +
+	"TakeExport\x12\x1a.kith.v1.TakeExportRequest\x1a\x1b.kith.v1.TakeExportResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
+	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12N\n" +
+	"\bDeletion\x12\x18.kith.v1.DeletionRequest\x1a\x19.kith.v1.DeletionResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12S\n" +
+	"\x04Keep\x12\x1b.kith.v1.KeepAccountRequest\x1a\x1c.kith.v1.KeepAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12M\n" +
+	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12J\n" +
+	"\aSetIdle\x12\x17.kith.v1.SetIdleRequest\x1a\x18.kith.v1.SetIdleResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12J\n" +
 	"\aEndIdle\x12\x17.kith.v1.EndIdleRequest\x1a\x18.kith.v1.EndIdleResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Erase\x12\x1c.kith.v1.EraseAccountRequest\x1a\x1d.kith.v1.EraseAccountResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
 	"\tErasePage\x12 .kith.v1.EraseAccountPageRequest\x1a!.kith.v1.EraseAccountPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12K\n" +

@@ -36,6 +36,8 @@ const (
 	Requirement_HAVE_GUARDIAN Requirement = 4
 	// They have deleted their account, and can still keep it: Accounts.Keep.
 	Requirement_KEEP_ACCOUNT Requirement = 5
+	// The tenant has suspended them. Only it can end that.
+	Requirement_BE_REINSTATED Requirement = 6
 )
 
 // Enum value maps for Requirement.
@@ -47,6 +49,7 @@ var (
 		3: "ACCEPT_TERMS",
 		4: "HAVE_GUARDIAN",
 		5: "KEEP_ACCOUNT",
+		6: "BE_REINSTATED",
 	}
 	Requirement_value = map[string]int32{
 		"REQUIREMENT_UNSPECIFIED": 0,
@@ -55,6 +58,7 @@ var (
 		"ACCEPT_TERMS":            3,
 		"HAVE_GUARDIAN":           4,
 		"KEEP_ACCOUNT":            5,
+		"BE_REINSTATED":           6,
 	}
 )
 
@@ -125,6 +129,7 @@ type RequirementsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Requirements  []Requirement          `protobuf:"varint,1,rep,packed,name=requirements,proto3,enum=kith.v1.Requirement" json:"requirements,omitempty"` // In the order in which an app should show them.
 	AccountEndsAt int64                  `protobuf:"varint,2,opt,name=account_ends_at,json=accountEndsAt,proto3" json:"account_ends_at,omitempty"`        // Only with KEEP_ACCOUNT: when it is too late, in Unix milliseconds.
+	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`              // Only with BE_REINSTATED: the reason.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +176,13 @@ func (x *RequirementsResponse) GetAccountEndsAt() int64 {
 		return x.AccountEndsAt
 	}
 	return 0
+}
+
+func (x *RequirementsResponse) GetSuspendedFor() string {
+	if x != nil {
+		return x.SuspendedFor
+	}
+	return ""
 }
 
 type ConnectDeviceRequest struct {
@@ -789,6 +801,7 @@ type DeviceSignedOut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // Empty: all devices except `kept_device_id`.
 	KeptDeviceId  string                 `protobuf:"bytes,2,opt,name=kept_device_id,json=keptDeviceId,proto3" json:"kept_device_id,omitempty"` // The device that is still signed in, if `device_id` is empty.
+	Replaced      bool                   `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`                              // The user has too many devices, and a newer one has taken its place.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -835,6 +848,13 @@ func (x *DeviceSignedOut) GetKeptDeviceId() string {
 		return x.KeptDeviceId
 	}
 	return ""
+}
+
+func (x *DeviceSignedOut) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
 }
 
 // UserRestricted says that the user does not meet a requirement any more, for example because
@@ -886,7 +906,8 @@ type Device struct {
 	ConnectedAt int64                  `protobuf:"varint,6,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
 	// Time when its latest token was issued, in Unix seconds, if this time was in the future by
 	// the server's clock. That happens when the clock of the token issuer is ahead.
-	IssuedAt      int64 `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
+	IssuedAt      int64  `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
+	Login         *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // If it has a refresh token.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -970,6 +991,74 @@ func (x *Device) GetIssuedAt() int64 {
 	return 0
 }
 
+func (x *Device) GetLogin() *Login {
+	if x != nil {
+		return x.Login
+	}
+	return nil
+}
+
+// A Login says which refresh token of a device is the current one. No token can be computed from it.
+type Login struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
+	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
+	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"` // A hash of the id of the request that has rotated it last.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Login) Reset() {
+	*x = Login{}
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Login) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Login) ProtoMessage() {}
+
+func (x *Login) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Login.ProtoReflect.Descriptor instead.
+func (*Login) Descriptor() ([]byte, []int) {
+	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Login) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Login) GetRotations() uint64 {
+	if x != nil {
+		return x.Rotations
+	}
+	return 0
+}
+
+func (x *Login) GetRequest() uint64 {
+	if x != nil {
+		return x.Request
+	}
+	return 0
+}
+
 // SignedOut lists the tokens of a user that are no longer valid.
 type SignedOut struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -982,7 +1071,7 @@ type SignedOut struct {
 
 func (x *SignedOut) Reset() {
 	*x = SignedOut{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1083,7 @@ func (x *SignedOut) String() string {
 func (*SignedOut) ProtoMessage() {}
 
 func (x *SignedOut) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[15]
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1096,7 @@ func (x *SignedOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedOut.ProtoReflect.Descriptor instead.
 func (*SignedOut) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SignedOut) GetDevices() []*SignedOut_Device {
@@ -1034,7 +1123,7 @@ type SignedOut_Device struct {
 
 func (x *SignedOut_Device) Reset() {
 	*x = SignedOut_Device{}
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1135,7 @@ func (x *SignedOut_Device) String() string {
 func (*SignedOut_Device) ProtoMessage() {}
 
 func (x *SignedOut_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_devices_devices_proto_msgTypes[16]
+	mi := &file_actors_feature_devices_devices_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1148,7 @@ func (x *SignedOut_Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedOut_Device.ProtoReflect.Descriptor instead.
 func (*SignedOut_Device) Descriptor() ([]byte, []int) {
-	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{15, 0}
+	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *SignedOut_Device) GetDeviceId() string {
@@ -1081,10 +1170,11 @@ var File_actors_feature_devices_devices_proto protoreflect.FileDescriptor
 const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\n" +
 	"$actors/feature/devices/devices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x15\n" +
-	"\x13RequirementsRequest\"x\n" +
+	"\x13RequirementsRequest\"\x9d\x01\n" +
 	"\x14RequirementsResponse\x128\n" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
-	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\"\xbf\x01\n" +
+	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\x12#\n" +
+	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"\xbf\x01\n" +
 	"\x14ConnectDeviceRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1130,13 +1220,14 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\bQ\x10\x02\x18\x01\":\n" +
 	"\x0fDeviceForgotten\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\n" +
-	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"`\n" +
+	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"|\n" +
 	"\x0fDeviceSignedOut\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12$\n" +
-	"\x0ekept_device_id\x18\x02 \x01(\tR\fkeptDeviceId:\n" +
+	"\x0ekept_device_id\x18\x02 \x01(\tR\fkeptDeviceId\x12\x1a\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\x91\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xbd\x02\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1144,25 +1235,31 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x03app\x18\x04 \x01(\tR\x03app\x12\x19\n" +
 	"\badded_at\x18\x05 \x01(\x03R\aaddedAt\x12!\n" +
 	"\fconnected_at\x18\x06 \x01(\x03R\vconnectedAt\x12\x1b\n" +
-	"\tissued_at\x18\a \x01(\x03R\bissuedAt:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"\xfa\x01\n" +
+	"\tissued_at\x18\a \x01(\x03R\bissuedAt\x12*\n" +
+	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"O\n" +
+	"\x05Login\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
+	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
+	"\arequest\x18\x03 \x01(\x06R\arequest\"\xfa\x01\n" +
 	"\tSignedOut\x123\n" +
 	"\adevices\x18\x01 \x03(\v2\x19.kith.v1.SignedOut.DeviceR\adevices\x12%\n" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +
 	"\x06Device\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough:P\x9a\xb5\x18L\b*\x1a9to refuse the tokens of devices that they have signed out*\adevices0\x01@\x01X\x01*\x80\x01\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough:P\x9a\xb5\x18L\b*\x1a9to refuse the tokens of devices that they have signed out*\adevices0\x01@\x01X\x01*\x93\x01\n" +
 	"\vRequirement\x12\x1b\n" +
 	"\x17REQUIREMENT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vDECLARE_AGE\x10\x01\x12\f\n" +
 	"\bBE_OLDER\x10\x02\x12\x10\n" +
 	"\fACCEPT_TERMS\x10\x03\x12\x11\n" +
 	"\rHAVE_GUARDIAN\x10\x04\x12\x10\n" +
-	"\fKEEP_ACCOUNT\x10\x052\xeb\x02\n" +
+	"\fKEEP_ACCOUNT\x10\x05\x12\x11\n" +
+	"\rBE_REINSTATED\x10\x062\xef\x02\n" +
 	"\aDevices\x12V\n" +
-	"\aConnect\x12\x1d.kith.v1.ConnectDeviceRequest\x1a\x1e.kith.v1.ConnectDeviceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
-	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01H\x01P\x01\x90\x02\x01\x12X\n" +
-	"\aSignOut\x12\x1d.kith.v1.SignOutDeviceRequest\x1a\x1e.kith.v1.SignOutDeviceResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01H\x01P\x01\x12Z\n" +
+	"\aConnect\x12\x1d.kith.v1.ConnectDeviceRequest\x1a\x1e.kith.v1.ConnectDeviceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
+	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x11\x8a\xb5\x18\n" +
+	"\b\x01@\x01H\x01P\x01x\x03\x90\x02\x01\x12Z\n" +
+	"\aSignOut\x12\x1d.kith.v1.SignOutDeviceRequest\x1a\x1e.kith.v1.SignOutDeviceResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12Z\n" +
 	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1178,7 +1275,7 @@ func file_actors_feature_devices_devices_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_devices_devices_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_devices_devices_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_actors_feature_devices_devices_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_actors_feature_devices_devices_proto_goTypes = []any{
 	(Requirement)(0),              // 0: kith.v1.Requirement
 	(*RequirementsRequest)(nil),   // 1: kith.v1.RequirementsRequest
@@ -1196,26 +1293,28 @@ var file_actors_feature_devices_devices_proto_goTypes = []any{
 	(*DeviceSignedOut)(nil),       // 13: kith.v1.DeviceSignedOut
 	(*UserRestricted)(nil),        // 14: kith.v1.UserRestricted
 	(*Device)(nil),                // 15: kith.v1.Device
-	(*SignedOut)(nil),             // 16: kith.v1.SignedOut
-	(*SignedOut_Device)(nil),      // 17: kith.v1.SignedOut.Device
+	(*Login)(nil),                 // 16: kith.v1.Login
+	(*SignedOut)(nil),             // 17: kith.v1.SignedOut
+	(*SignedOut_Device)(nil),      // 18: kith.v1.SignedOut.Device
 }
 var file_actors_feature_devices_devices_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.RequirementsResponse.requirements:type_name -> kith.v1.Requirement
 	7,  // 1: kith.v1.ListDevicesResponse.devices:type_name -> kith.v1.DeviceItem
-	17, // 2: kith.v1.SignedOut.devices:type_name -> kith.v1.SignedOut.Device
-	3,  // 3: kith.v1.Devices.Connect:input_type -> kith.v1.ConnectDeviceRequest
-	5,  // 4: kith.v1.Devices.List:input_type -> kith.v1.ListDevicesRequest
-	8,  // 5: kith.v1.Devices.SignOut:input_type -> kith.v1.SignOutDeviceRequest
-	1,  // 6: kith.v1.Devices.Requirements:input_type -> kith.v1.RequirementsRequest
-	4,  // 7: kith.v1.Devices.Connect:output_type -> kith.v1.ConnectDeviceResponse
-	6,  // 8: kith.v1.Devices.List:output_type -> kith.v1.ListDevicesResponse
-	9,  // 9: kith.v1.Devices.SignOut:output_type -> kith.v1.SignOutDeviceResponse
-	2,  // 10: kith.v1.Devices.Requirements:output_type -> kith.v1.RequirementsResponse
-	7,  // [7:11] is the sub-list for method output_type
-	3,  // [3:7] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	16, // 2: kith.v1.Device.login:type_name -> kith.v1.Login
+	18, // 3: kith.v1.SignedOut.devices:type_name -> kith.v1.SignedOut.Device
+	3,  // 4: kith.v1.Devices.Connect:input_type -> kith.v1.ConnectDeviceRequest
+	5,  // 5: kith.v1.Devices.List:input_type -> kith.v1.ListDevicesRequest
+	8,  // 6: kith.v1.Devices.SignOut:input_type -> kith.v1.SignOutDeviceRequest
+	1,  // 7: kith.v1.Devices.Requirements:input_type -> kith.v1.RequirementsRequest
+	4,  // 8: kith.v1.Devices.Connect:output_type -> kith.v1.ConnectDeviceResponse
+	6,  // 9: kith.v1.Devices.List:output_type -> kith.v1.ListDevicesResponse
+	9,  // 10: kith.v1.Devices.SignOut:output_type -> kith.v1.SignOutDeviceResponse
+	2,  // 11: kith.v1.Devices.Requirements:output_type -> kith.v1.RequirementsResponse
+	8,  // [8:12] is the sub-list for method output_type
+	4,  // [4:8] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_devices_devices_proto_init() }
@@ -1234,7 +1333,7 @@ func file_actors_feature_devices_devices_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_devices_devices_proto_rawDesc), len(file_actors_feature_devices_devices_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2383,6 +2383,7 @@ type MessageSent struct {
 	// Author of the message to which this one replies. Absent if `replied` is absent, or if that
 	// message does not show its author.
 	RepliedBy     string `protobuf:"bytes,10,opt,name=replied_by,json=repliedBy,proto3" json:"replied_by,omitempty"`
+	System        bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // The app itself has sent it, with a server key. It has no author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2485,6 +2486,13 @@ func (x *MessageSent) GetRepliedBy() string {
 		return x.RepliedBy
 	}
 	return ""
+}
+
+func (x *MessageSent) GetSystem() bool {
+	if x != nil {
+		return x.System
+	}
+	return false
 }
 
 // ForwardedCopies lists the copies that one user has made by forwarding a message, or a copy
@@ -2946,7 +2954,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\tR\x04data\"+\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xac\x03\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\xc4\x03\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -2959,7 +2967,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tforwarded\x18\t \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x12+\n" +
 	"\n" +
 	"replied_by\x18\n" +
-	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy:\n" +
+	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy\x12\x16\n" +
+	"\x06system\x18\v \x01(\bR\x06system:\n" +
 	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\x8f\x01\n" +
 	"\x0fForwardedCopies\x12.\n" +
 	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:L\x9a\xb5\x18H\b\x1d\x1a:to take copies back when the message is revoked or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +
@@ -2979,11 +2988,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xc2\a\n" +
-	"\bMessages\x12N\n" +
-	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12N\n" +
-	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12V\n" +
-	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12V\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xc6\a\n" +
+	"\bMessages\x12P\n" +
+	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
+	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
+	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +
 	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x12to_conversation_id@\x01\x12S\n" +
 	"\x04Lend\x12\x14.kith.v1.LendRequest\x1a\x15.kith.v1.LendResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +

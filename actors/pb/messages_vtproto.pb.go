@@ -901,6 +901,7 @@ func (m *MessageSent) CloneVT() *MessageSent {
 	r.Edited = m.Edited
 	r.Forwarded = m.Forwarded.CloneVT()
 	r.RepliedBy = m.RepliedBy
+	r.System = m.System
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3253,6 +3254,16 @@ func (m *MessageSent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.System {
+		i--
+		if m.System {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
 	if len(m.RepliedBy) > 0 {
 		i -= len(m.RepliedBy)
 		copy(dAtA[i:], m.RepliedBy)
@@ -4515,6 +4526,9 @@ func (m *MessageSent) SizeVT() (n int) {
 	l = len(m.RepliedBy)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.System {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9809,6 +9823,26 @@ func (m *MessageSent) UnmarshalVT(dAtA []byte) error {
 			}
 			m.RepliedBy = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field System", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.System = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

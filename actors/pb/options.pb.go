@@ -187,6 +187,65 @@ func (Erase) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
 }
 
+// A Scope is something that a server key may do.
+type Op_Scope int32
+
+const (
+	Op_SCOPE_UNSPECIFIED Op_Scope = 0
+	Op_READ              Op_Scope = 1 // Read what a user can read.
+	Op_WRITE             Op_Scope = 2 // Do what a user can do, except what USERS allows.
+	Op_USERS             Op_Scope = 3 // Create, rename, sign out and delete users, and change how they sign in.
+	Op_SYSTEM            Op_Scope = 4 // Send messages as the system.
+	Op_MODERATE          Op_Scope = 5 // Delete messages, remove members, suspend and mark people.
+)
+
+// Enum value maps for Op_Scope.
+var (
+	Op_Scope_name = map[int32]string{
+		0: "SCOPE_UNSPECIFIED",
+		1: "READ",
+		2: "WRITE",
+		3: "USERS",
+		4: "SYSTEM",
+		5: "MODERATE",
+	}
+	Op_Scope_value = map[string]int32{
+		"SCOPE_UNSPECIFIED": 0,
+		"READ":              1,
+		"WRITE":             2,
+		"USERS":             3,
+		"SYSTEM":            4,
+		"MODERATE":          5,
+	}
+)
+
+func (x Op_Scope) Enum() *Op_Scope {
+	p := new(Op_Scope)
+	*p = x
+	return p
+}
+
+func (x Op_Scope) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Op_Scope) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_pb_options_proto_enumTypes[3].Descriptor()
+}
+
+func (Op_Scope) Type() protoreflect.EnumType {
+	return &file_actors_pb_options_proto_enumTypes[3]
+}
+
+func (x Op_Scope) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Op_Scope.Descriptor instead.
+func (Op_Scope) EnumDescriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
+}
+
 // Part is a part of a row's key. Keys are sorted by their parts, the first one first.
 type Table_Part int32
 
@@ -245,11 +304,11 @@ func (x Table_Part) String() string {
 }
 
 func (Table_Part) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[3].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
 }
 
 func (Table_Part) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[3]
+	return &file_actors_pb_options_proto_enumTypes[4]
 }
 
 func (x Table_Part) Number() protoreflect.EnumNumber {
@@ -300,11 +359,11 @@ func (x Table_Life) String() string {
 }
 
 func (Table_Life) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
 }
 
 func (Table_Life) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[4]
+	return &file_actors_pb_options_proto_enumTypes[5]
 }
 
 func (x Table_Life) Number() protoreflect.EnumNumber {
@@ -350,7 +409,16 @@ type Op struct {
 	Always bool `protobuf:"varint,10,opt,name=always,proto3" json:"always,omitempty"`
 	// The entity is the page of a person, a CONVERSATION: of the user whom `to` names, by default of
 	// the caller. The method need not check whether the page exists yet.
-	Page          bool `protobuf:"varint,11,opt,name=page,proto3" json:"page,omitempty"`
+	Page bool `protobuf:"varint,11,opt,name=page,proto3" json:"page,omitempty"`
+	// The gateway answers the method itself, over HTTP only, because it needs what a Step does not
+	// have: a secret key, random numbers, much time or the network. It has no `on`.
+	Gateway bool `protobuf:"varint,12,opt,name=gateway,proto3" json:"gateway,omitempty"`
+	Open    bool `protobuf:"varint,13,opt,name=open,proto3" json:"open,omitempty"` // With `gateway`: the method needs no token.
+	// A server key with this scope may call the method as the tenant, also if it is internal.
+	AsTenant Op_Scope `protobuf:"varint,14,opt,name=as_tenant,json=asTenant,proto3,enum=kith.v1.Op_Scope" json:"as_tenant,omitempty"`
+	// A server key needs this scope to call the method as a user. Default: READ for a query, WRITE for
+	// a command.
+	AsUser        Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -460,6 +528,34 @@ func (x *Op) GetPage() bool {
 		return x.Page
 	}
 	return false
+}
+
+func (x *Op) GetGateway() bool {
+	if x != nil {
+		return x.Gateway
+	}
+	return false
+}
+
+func (x *Op) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *Op) GetAsTenant() Op_Scope {
+	if x != nil {
+		return x.AsTenant
+	}
+	return Op_SCOPE_UNSPECIFIED
+}
+
+func (x *Op) GetAsUser() Op_Scope {
+	if x != nil {
+		return x.AsUser
+	}
+	return Op_SCOPE_UNSPECIFIED
 }
 
 type EventType struct {
@@ -769,7 +865,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x86\x02\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xea\x03\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -782,7 +878,19 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x06urgent\x18\t \x01(\bR\x06urgent\x12\x16\n" +
 	"\x06always\x18\n" +
 	" \x01(\bR\x06always\x12\x12\n" +
-	"\x04page\x18\v \x01(\bR\x04page\"_\n" +
+	"\x04page\x18\v \x01(\bR\x04page\x12\x18\n" +
+	"\agateway\x18\f \x01(\bR\agateway\x12\x12\n" +
+	"\x04open\x18\r \x01(\bR\x04open\x12.\n" +
+	"\tas_tenant\x18\x0e \x01(\x0e2\x11.kith.v1.Op.ScopeR\basTenant\x12*\n" +
+	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\"X\n" +
+	"\x05Scope\x12\x15\n" +
+	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04READ\x10\x01\x12\t\n" +
+	"\x05WRITE\x10\x02\x12\t\n" +
+	"\x05USERS\x10\x03\x12\n" +
+	"\n" +
+	"\x06SYSTEM\x10\x04\x12\f\n" +
+	"\bMODERATE\x10\x05\"_\n" +
 	"\tEventType\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12$\n" +
 	"\x05class\x18\x02 \x01(\x0e2\x0e.kith.v1.ClassR\x05class\x12\x14\n" +
@@ -861,43 +969,46 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 	return file_actors_pb_options_proto_rawDescData
 }
 
-var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
 var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
 	(Erase)(0),                            // 2: kith.v1.Erase
-	(Table_Part)(0),                       // 3: kith.v1.Table.Part
-	(Table_Life)(0),                       // 4: kith.v1.Table.Life
-	(*Op)(nil),                            // 5: kith.v1.Op
-	(*EventType)(nil),                     // 6: kith.v1.EventType
-	(*Table)(nil),                         // 7: kith.v1.Table
-	(*descriptorpb.MethodOptions)(nil),    // 8: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 9: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 10: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 11: google.protobuf.EnumValueOptions
+	(Op_Scope)(0),                         // 3: kith.v1.Op.Scope
+	(Table_Part)(0),                       // 4: kith.v1.Table.Part
+	(Table_Life)(0),                       // 5: kith.v1.Table.Life
+	(*Op)(nil),                            // 6: kith.v1.Op
+	(*EventType)(nil),                     // 7: kith.v1.EventType
+	(*Table)(nil),                         // 8: kith.v1.Table
+	(*descriptorpb.MethodOptions)(nil),    // 9: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 10: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 11: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 12: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
-	1,  // 1: kith.v1.EventType.class:type_name -> kith.v1.Class
-	3,  // 2: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	4,  // 3: kith.v1.Table.life:type_name -> kith.v1.Table.Life
-	2,  // 4: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	8,  // 5: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	9,  // 6: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	9,  // 7: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	10, // 8: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	10, // 9: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	10, // 10: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	11, // 11: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	5,  // 12: kith.v1.op:type_name -> kith.v1.Op
-	6,  // 13: kith.v1.event:type_name -> kith.v1.EventType
-	7,  // 14: kith.v1.table:type_name -> kith.v1.Table
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	12, // [12:15] is the sub-list for extension type_name
-	5,  // [5:12] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	3,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
+	3,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
+	1,  // 3: kith.v1.EventType.class:type_name -> kith.v1.Class
+	4,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
+	5,  // 5: kith.v1.Table.life:type_name -> kith.v1.Table.Life
+	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
+	9,  // 7: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	10, // 8: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	10, // 9: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	11, // 10: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	11, // 11: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	11, // 12: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	12, // 13: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	6,  // 14: kith.v1.op:type_name -> kith.v1.Op
+	7,  // 15: kith.v1.event:type_name -> kith.v1.EventType
+	8,  // 16: kith.v1.table:type_name -> kith.v1.Table
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	14, // [14:17] is the sub-list for extension type_name
+	7,  // [7:14] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_options_proto_init() }
@@ -910,7 +1021,7 @@ func file_actors_pb_options_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
-			NumEnums:      5,
+			NumEnums:      6,
 			NumMessages:   3,
 			NumExtensions: 7,
 			NumServices:   0,

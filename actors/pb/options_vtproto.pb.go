@@ -35,6 +35,10 @@ func (m *Op) CloneVT() *Op {
 	r.Urgent = m.Urgent
 	r.Always = m.Always
 	r.Page = m.Page
+	r.Gateway = m.Gateway
+	r.Open = m.Open
+	r.AsTenant = m.AsTenant
+	r.AsUser = m.AsUser
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -130,6 +134,36 @@ func (m *Op) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.AsUser != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AsUser))
+		i--
+		dAtA[i] = 0x78
+	}
+	if m.AsTenant != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AsTenant))
+		i--
+		dAtA[i] = 0x70
+	}
+	if m.Open {
+		i--
+		if m.Open {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
+	}
+	if m.Gateway {
+		i--
+		if m.Gateway {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
 	}
 	if m.Page {
 		i--
@@ -439,6 +473,18 @@ func (m *Op) SizeVT() (n int) {
 	}
 	if m.Page {
 		n += 2
+	}
+	if m.Gateway {
+		n += 2
+	}
+	if m.Open {
+		n += 2
+	}
+	if m.AsTenant != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AsTenant))
+	}
+	if m.AsUser != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AsUser))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -791,6 +837,84 @@ func (m *Op) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Page = bool(v != 0)
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Gateway", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Gateway = bool(v != 0)
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Open", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Open = bool(v != 0)
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AsTenant", wireType)
+			}
+			m.AsTenant = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AsTenant |= Op_Scope(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AsUser", wireType)
+			}
+			m.AsUser = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AsUser |= Op_Scope(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -696,7 +696,8 @@ func (x *Profile) GetGender() string {
 type NameOwner struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // They have given it up, and can take it back until this time; 0: they have it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -741,6 +742,13 @@ func (x *NameOwner) GetUserId() string {
 func (x *NameOwner) GetAt() int64 {
 	if x != nil {
 		return x.At
+	}
+	return 0
+}
+
+func (x *NameOwner) GetUntil() int64 {
+	if x != nil {
+		return x.Until
 	}
 	return 0
 }
@@ -794,14 +802,16 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x03bio\x18\x03 \x01(\tR\x03bio\x12\x16\n" +
 	"\x06avatar\x18\x04 \x01(\tR\x06avatar\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x16\n" +
-	"\x06gender\x18\x06 \x01(\tR\x06gender:6\x9a\xb5\x182\b\x80\x01\x1a\x1eto show others who the user is*\aprofile0\x01@\x01X\x01\"u\n" +
+	"\x06gender\x18\x06 \x01(\tR\x06gender:6\x9a\xb5\x182\b\x80\x01\x1a\x1eto show others who the user is*\aprofile0\x01@\x01X\x01\"\x92\x01\n" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:?\x9a\xb5\x18;\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_id2\xee\x03\n" +
-	"\bProfiles\x12Q\n" +
-	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12V\n" +
-	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\busername@\x01\x12U\n" +
-	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername0\x01@\x01\x12R\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xf4\x03\n" +
+	"\bProfiles\x12S\n" +
+	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12X\n" +
+	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername@\x01x\x03\x12W\n" +
+	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\busername0\x01@\x01x\x03\x12R\n" +
 	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\busername@\x01\x90\x02\x01\x12B\n" +
 	"\x05Named\x12\x15.kith.v1.NamedRequest\x1a\x16.kith.v1.NamedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +

@@ -42,7 +42,8 @@ type Account struct {
 	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device of theirs last connected, in Unix milliseconds, rounded down to the day.
 	// After how many days without use the account is deleted; 0: what the server does otherwise.
 	IdleDays      uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	IdleSince     int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"` // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
+	IdleSince     int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
+	SuspendedFor  string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // Why the tenant keeps them out; empty: it does not.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -154,11 +155,18 @@ func (x *Account) GetIdleSince() int64 {
 	return 0
 }
 
+func (x *Account) GetSuspendedFor() string {
+	if x != nil {
+		return x.SuspendedFor
+	}
+	return ""
+}
+
 var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8a\x03\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xaf\x03\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -174,7 +182,8 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\tidle_days\x18\n" +
 	" \x01(\rR\bidleDays\x12\x1d\n" +
 	"\n" +
-	"idle_since\x18\v \x01(\x03R\tidleSince:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
+	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

@@ -35,6 +35,7 @@ func (m *Account) CloneVT() *Account {
 	r.UsedAt = m.UsedAt
 	r.IdleDays = m.IdleDays
 	r.IdleSince = m.IdleSince
+	r.SuspendedFor = m.SuspendedFor
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -75,6 +76,13 @@ func (m *Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.SuspendedFor) > 0 {
+		i -= len(m.SuspendedFor)
+		copy(dAtA[i:], m.SuspendedFor)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SuspendedFor)))
+		i--
+		dAtA[i] = 0x62
 	}
 	if m.IdleSince != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.IdleSince))
@@ -180,6 +188,10 @@ func (m *Account) SizeVT() (n int) {
 	}
 	if m.IdleSince != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.IdleSince))
+	}
+	l = len(m.SuspendedFor)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -437,6 +449,38 @@ func (m *Account) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 12:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SuspendedFor", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.SuspendedFor = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -55,20 +55,13 @@ func (d *driver) next() *entity.Call {
 		d.planned = d.planned[1:]
 		return c
 	}
-	if len(d.planned) == 0 && d.one(50) {
-		d.gather()
-	}
-	if len(d.planned) == 0 && d.one(80) {
-		d.meet()
-	}
-	if len(d.planned) == 0 && d.one(80) {
-		d.follow()
-	}
-	if len(d.planned) == 0 && d.one(50) {
-		d.guard()
-	}
-	if len(d.planned) == 0 && d.one(100) {
-		d.exchange()
+	for _, story := range []struct {
+		once int // in so many calls
+		plan func()
+	}{{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}} {
+		if len(d.planned) == 0 && d.one(story.once) {
+			story.plan()
+		}
 	}
 	if len(d.sent) > 0 && d.one(6) {
 		return d.again(d.sent[d.w.rng.IntN(len(d.sent))])
@@ -96,6 +89,9 @@ func (d *driver) next() *entity.Call {
 	if mark, ok := req.(*pb.SetMarkRequest); ok { // The operator calls it.
 		mark.UserId = caller.User
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: entity.Caller{Tenant: caller.Tenant}, Req: req}
+	}
+	if m.AsTenant != 0 && d.w.check.blind && d.one(4) { // The oracle knows only people.
+		caller = entity.KeyCaller(caller.Tenant, "shop", "")
 	}
 	c, err := d.w.reg.NewCall(m, caller, req)
 	if err != nil {

@@ -190,6 +190,7 @@ func (d *driver) end() {
 	d.compareDevices()
 	d.compareFriends()
 	d.comparePages()
+	d.compareNames()
 	d.verify()
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)

@@ -78,6 +78,7 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: canary}}}
 	name := canary
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
+	d.submit(who, "Logins.Keep", &pb.KeepCredentialRequest{Proved: &pb.Proved{Credential: &pb.Credential{Way: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
 	for _, other := range people {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})

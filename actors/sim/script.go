@@ -36,7 +36,7 @@ import (
 //
 // The first line is the caller, their device (phone if it is omitted) and the method. Below it
 // is the request as prototext, in which <N*text> means N times the text, and $name means a
-// number. Arguments:
+// number. The device "key" is a server key, and "app/key" one that acts as the tenant. Arguments:
 //
 //	req=ID        the request id
 //	as=NAME       $NAME stands for the conversation_id or the token of the reply
@@ -132,6 +132,9 @@ func NewServer(reg *entity.Registry) *Server {
 		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: start},
 	}
 }
+
+// Now returns the time of the server.
+func (s *Server) Now() time.Time { return s.now }
 
 // Rows returns the stored rows.
 func (s *Server) Rows() *Model { return s.rows }
@@ -266,6 +269,12 @@ func (s *Server) caller(name string) entity.Caller {
 		device = "phone"
 	}
 	s.know(user)
+	switch {
+	case name == "app/key":
+		return entity.KeyCaller(s.tenant, "shop", "")
+	case device == "key":
+		return entity.KeyCaller(s.tenant, "shop", user)
+	}
 	return entity.Caller{Tenant: s.tenant, User: user, Number: entity.UserNumber(s.tenant, user), Device: device}
 }
 
@@ -308,7 +317,10 @@ func (s *Server) call(d *datadriven.TestData) error {
 // address creates a call as the gateway does. Methods that only entities and the gateway may
 // call are called on the caller's own entity.
 func (s *Server) address(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
-	if m.Internal && m.On == pb.Kind_USER {
+	if m.Internal && m.On == pb.Kind_NAME {
+		return s.reg.OwnCall(caller, req)
+	}
+	if m.Internal && m.On == pb.Kind_USER && !caller.IsTenant() {
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: caller, Req: req}, nil
 	}
 	return s.reg.NewCall(m, caller, req)

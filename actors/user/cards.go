@@ -81,7 +81,6 @@ func ownSide(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.Per
 
 // Roughly returns a presence as people get it who may not see it exactly.
 func Roughly(now time.Time, p *pb.PersonPresence) *pb.PersonPresence {
-	const day = 24 * time.Hour
 	away := now.Sub(time.UnixMilli(p.GetLastSeen()))
 	switch {
 	case p.GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED:

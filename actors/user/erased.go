@@ -54,6 +54,9 @@ func gone(v entity.Viewer, req proto.Message) error {
 		Accounts.Delete(tx)
 		return nil
 	}
+	if v.Caller().Key() != "" { // There is nothing wrong with the key.
+		return entity.Errorf(entity.NotFound, "this user was deleted, and their id cannot be used again yet")
+	}
 	return errErased()
 }
 

@@ -22,3 +22,19 @@ func ValidateNames(g entity.Governed, first, last string) error {
 	}
 	return nil
 }
+
+// maxReasonChars is the longest reason in characters: a few sentences.
+const maxReasonChars = 500
+
+// ValidateReason returns an error if a text cannot be the reason for a decision about somebody.
+func ValidateReason(reason string) error {
+	switch {
+	case strings.TrimSpace(reason) == "":
+		return entity.Errorf(entity.Invalid, "this needs a reason")
+	case utf8.RuneCountInString(reason) > maxReasonChars:
+		return entity.Errorf(entity.TooLarge, "a reason has at most %d characters", maxReasonChars)
+	case strings.ContainsFunc(reason, unicode.IsControl):
+		return entity.Errorf(entity.Invalid, "a reason must not contain control characters")
+	}
+	return nil
+}

@@ -9,7 +9,11 @@ import (
 // for it when a device connects (Devices.Connect), and not for each request. So a feature that
 // makes a requirement unmet must emit UserRestricted, which disconnects the user.
 func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
-	if account, _ := Accounts.Get(v); account.GetLeavesAt() != 0 {
+	account, _ := Accounts.Get(v)
+	if account.GetSuspendedFor() != "" {
+		unmet = append(unmet, pb.Requirement_BE_REINSTATED)
+	}
+	if account.GetLeavesAt() != 0 {
 		unmet = append(unmet, pb.Requirement_KEEP_ACCOUNT)
 	}
 	if r := ageRequirement(v); r != 0 {
@@ -24,9 +28,15 @@ func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
 	return unmet
 }
 
-// Sentence says what a requirement means for the user.
-func Sentence(r pb.Requirement) string {
-	switch r {
+// Required says what the user has to do first, or returns "".
+func Required(v entity.Viewer) string {
+	unmet := Requirements(v)
+	if len(unmet) == 0 {
+		return ""
+	}
+	switch unmet[0] {
+	case pb.Requirement_BE_REINSTATED:
+		return "this account is suspended"
 	case pb.Requirement_DECLARE_AGE:
 		return "say when you were born before you continue"
 	case pb.Requirement_BE_OLDER:

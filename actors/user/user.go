@@ -10,8 +10,9 @@ import (
 // Accounts has the row that identifies the user.
 var Accounts = entity.OneRow[pb.Account]()
 
-var createUsers = entity.NewSwitch("create_users", true, entity.Setting[bool]{
-	About: "creates a user when they first connect with a valid token. Usually true: until there is sign-up it is the only way."})
+// CreateUsers lets people come by themselves.
+var CreateUsers = entity.NewSwitch("create_users", true, entity.Setting[bool]{
+	About: "creates a user when they sign up, or first connect with a valid token. false: only a server key creates users (Users.Create)."})
 
 // Claim assigns this entity to a subject, if it has none yet. It returns an error if the
 // entity belongs to another subject with the same number, or if the tenant creates no users.
@@ -23,11 +24,23 @@ func Claim(tx *entity.Tx, subject string) error {
 		return nil
 	case ok:
 		return taken(subject)
-	case !createUsers.Of(tx):
+	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
 		return entity.Errorf(entity.Denied, "there is no user %s", subject)
 	}
 	Accounts.Put(tx, &pb.Account{UserId: subject, ClaimedAt: tx.Now().UnixMilli()})
 	return nil
+}
+
+// SignUp creates the user if they do not exist yet, and reports whether it did.
+func SignUp(tx *entity.Tx) bool {
+	account := Accounts.Edit(tx)
+	if account.CreatedAt != 0 {
+		return false
+	}
+	account.CreatedAt = tx.Now().UnixMilli()
+	Accounts.Put(tx, account)
+	tx.Emit(&pb.UserCreated{})
+	return true
 }
 
 // RequireSelf returns an error if the caller is not the user of this entity.

@@ -52,7 +52,7 @@ func (c *CallCmd) run(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	all := httpapi.Describe(registry.Methods())
+	all := httpapi.Describe(registry.Offered())
 	if c.Method == "" || strings.HasSuffix(c.Method, ".") {
 		return c.list(out, all)
 	}

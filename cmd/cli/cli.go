@@ -32,6 +32,7 @@ type commandLine struct {
 	Serve ServeCmd `cmd:"" help:"Run a server."`
 	Dev   DevCmd   `cmd:"" help:"Run a server with simulated people who talk."`
 	Token TokenCmd `cmd:"" help:"Issue a token for a user, on the server's machine."`
+	Key   KeyCmd   `cmd:"" help:"Create, list and revoke the server keys with which the back end of an app calls methods."`
 	Feed  FeedCmd  `cmd:"" help:"Replay a chat log as one group, and compare the history with the file."`
 	Load  LoadCmd  `cmd:"" help:"Measure a server, and prove that no message was lost."`
 

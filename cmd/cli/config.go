@@ -19,6 +19,7 @@ import (
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
+	"kith/gateway/signin"
 )
 
 const (
@@ -86,6 +87,9 @@ type Config struct {
 	// ShutdownTimeout is how long a stopping server waits for clients to disconnect. Default
 	// 10 s: orchestrators kill after 30. Nothing that was acknowledged is lost if it is short.
 	ShutdownTimeout time.Duration `koanf:"shutdown_timeout"`
+
+	// Mailbox is set by kith dev alone.
+	Mailbox *signin.Mailbox `koanf:"-"`
 }
 
 // Listen has addresses in the form "host:port". An empty host means all addresses of the
@@ -160,6 +164,11 @@ type Tenant struct {
 	Profile string `koanf:"profile"`
 	// Policy has the settings of the profile, which can be changed one by one.
 	Policy entity.Policy `koanf:"policy"`
+	// Accounts says who knows the users: "own" if your app signs their tokens, "kith" if people sign up
+	// and in here, as the section sign_in says. Default: "own", but "kith" with `kith dev`.
+	Accounts string `koanf:"accounts"`
+	// SignIn says how.
+	SignIn signin.Config `koanf:"sign_in"`
 	// Audience must be in the claim "aud" of tokens. Default: the claim is not checked. Set
 	// it if the issuer also signs tokens for other servers.
 	Audience string `koanf:"audience"`

@@ -143,6 +143,7 @@ func (c Config) checkTenants(k *checker) {
 			k.refuse("%s.audience has %d bytes; it may have at most %d", key, len(t.Audience), maxAudienceBytes)
 		}
 		k.lines(key+".policy: ", t.Policy.Validate())
+		t.checkAccounts(k, key)
 		k.lines(key+".webhook.", t.Webhook.Validate())
 	}
 }
@@ -152,15 +153,12 @@ func (c Config) publicDoor() string {
 	doors := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.http()}}
 	for _, d := range doors {
 		host, _, err := net.SplitHostPort(d.address)
-		if err == nil && !isLoopback(host) {
+		if err == nil && !limit.IsLoopback(host) {
 			return d.key + " " + d.address
 		}
 	}
 	return ""
 }
-
-// isLoopback reports whether only this machine can reach a host.
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // any reports whether there are any files.
 func (f KeyFiles) any() bool { return f != KeyFiles{} }

@@ -58,6 +58,8 @@ func (d *decoder) section(dst reflect.Value, value any, key string) {
 		switch {
 		case field.Type() == reflect.TypeFor[map[string]Tenant]():
 			d.tenants(field, tree[name], at)
+		case field.Kind() == reflect.Map:
+			d.named(field, tree[name], at)
 		case isSection(field.Type()):
 			d.section(field, tree[name], at)
 		default:
@@ -118,6 +120,21 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 		tenants[name] = t
 	}
 	dst.Set(reflect.ValueOf(tenants))
+}
+
+// named fills a map of sections.
+func (d *decoder) named(dst reflect.Value, value any, key string) {
+	tree, ok := value.(map[string]any)
+	if !ok {
+		d.refuse(key, "has a section for each name, as [%s.NAME]", key)
+		return
+	}
+	dst.Set(reflect.MakeMap(dst.Type()))
+	for _, name := range slices.Sorted(maps.Keys(tree)) {
+		one := reflect.New(dst.Type().Elem()).Elem()
+		d.section(one, tree[name], join(key, name))
+		dst.SetMapIndex(reflect.ValueOf(name), one)
+	}
 }
 
 // unknown refuses a key that is no field, and looks for what was meant.

@@ -22,7 +22,7 @@ var rewrite = flag.Bool("rewrite", false, "write config_init.toml from the comme
 
 // configSources are the files in which the structs of the configuration are
 // declared.
-var configSources = []string{"config.go", "../../gateway/certs/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go"}
+var configSources = []string{"config.go", "../../gateway/certs/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go", "../../gateway/signin/config.go"}
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
 // the key of each field's name.
@@ -177,17 +177,17 @@ func TestTheFileToBeginWithIsGoodAndHasEveryDefault(t *testing.T) {
 
 // normal makes empty lists none.
 func normal(c Config) Config {
-	if len(c.Origins) == 0 {
-		c.Origins = nil
+	none := func(lists ...*[]string) {
+		for _, list := range lists {
+			if len(*list) == 0 {
+				*list = nil
+			}
+		}
 	}
-	if len(c.TLS.Domains) == 0 {
-		c.TLS.Domains = nil
-	}
-	if len(c.Operator.Names) == 0 {
-		c.Operator.Names = nil
-	}
-	if len(c.TrustedProxies) == 0 {
-		c.TrustedProxies = nil
+	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies)
+	for name, t := range c.Tenants {
+		none(&t.SignIn.PasskeyOrigins, &t.SignIn.Phone.Countries)
+		c.Tenants[name] = t
 	}
 	return c
 }

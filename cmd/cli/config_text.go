@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding"
 	"fmt"
-	"maps"
 	"net/url"
 	"reflect"
 	"slices"
@@ -44,11 +43,11 @@ func sectionOf(v reflect.Value, key string) settings {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		name := f.Tag.Get("koanf")
-		switch tenants, isTenants := v.Field(i).Interface().(map[string]Tenant); {
+		switch {
 		case name == "-":
-		case isTenants:
-			for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
-				s.below = append(s.below, sectionOf(reflect.ValueOf(tenants[tenant]), join(join(key, name), tenant)))
+		case f.Type.Kind() == reflect.Map:
+			for _, one := range slices.SortedFunc(v.Field(i).Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
+				s.below = append(s.below, sectionOf(v.Field(i).MapIndex(one), join(join(key, name), one.String())))
 			}
 		case isSection(f.Type):
 			s.below = append(s.below, sectionOf(v.Field(i), join(key, name)))

@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"text/tabwriter"
-	"time"
 
 	"kith/gateway/httpapi"
 )
@@ -42,30 +40,15 @@ func (c *DeadLettersListCmd) run(out io.Writer) error {
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
 		return err
 	}
-	switch {
-	case c.JSON:
+	if c.JSON {
 		return printJSON(out, list)
-	case list.Total == 0:
-		_, err := fmt.Fprintln(out, "there are no dead letters")
-		return err
 	}
-	var b strings.Builder
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "PARKED\tMETHOD\tFROM\tTO A\tREASON")
-	for _, l := range list.Letters {
-		parked := "waiting"
-		if !l.ParkedAt.IsZero() {
-			parked = l.ParkedAt.Local().Format(time.DateTime)
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", parked, l.Method, l.From, strings.ToLower(l.To), printable(l.Reason))
+	err := printTable(out, list.Letters, "there are no dead letters", "PARKED\tMETHOD\tFROM\tTO A\tREASON", func(l httpapi.DeadLetter) []string {
+		return []string{localTime(l.ParkedAt, "waiting"), l.Method, l.From, strings.ToLower(l.To), printable(l.Reason)}
+	})
+	if more := list.Total - len(list.Letters); more > 0 && err == nil {
+		_, err = fmt.Fprintf(out, "and %d more\n", more)
 	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
-	if more := list.Total - len(list.Letters); more > 0 {
-		fmt.Fprintf(&b, "and %d more\n", more)
-	}
-	_, err := io.WriteString(out, b.String())
 	return err
 }
 

@@ -58,6 +58,7 @@ func (c *DevCmd) Run() (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(config.DataDir)) }()
 	}
+	config.Mailbox = config.mailbox(os.Stdout)
 	tuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := newNode(config, newLog(config.Log), false)
 	if err != nil {

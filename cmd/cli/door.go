@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"kith/gateway/client"
+	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
 
@@ -113,7 +114,7 @@ func (c Config) urlOf(scheme, address string) string {
 	scheme = map[string]string{"http": "https", "ws": "wss", "tcp": "tls"}[scheme]
 	host, port, err := net.SplitHostPort(address)
 	name := c.TLS.Name()
-	if err != nil || name == "" || isLoopback(host) {
+	if err != nil || name == "" || limit.IsLoopback(host) {
 		return scheme + "://" + address
 	}
 	if port == "443" && scheme != "tls" {

@@ -238,8 +238,12 @@ const settleEvery = 10 * time.Millisecond
 
 // call calls an internal method of a user's entity.
 func (n *node) call(who entity.Caller, method string, req entity.Message) (proto.Message, error) {
+	return n.callOn(who.Ref(), who, method, req)
+}
+
+func (n *node) callOn(to entity.Ref, who entity.Caller, method string, req entity.Message) (proto.Message, error) {
 	answer := make(chan entity.Result, 1)
-	n.host.Submit(&entity.Call{Method: n.host.Registry.ByName(method), To: who.Ref(), Caller: who, Req: req}, func(r entity.Result) { answer <- r })
+	n.host.Submit(&entity.Call{Method: n.host.Registry.ByName(method), To: to, Caller: who, Req: req}, func(r entity.Result) { answer <- r })
 	r := <-answer
 	if r.Err != nil {
 		return nil, r.Err

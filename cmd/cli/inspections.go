@@ -1,14 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"strings"
-	"text/tabwriter"
-	"time"
 
 	"kith/gateway/httpapi"
 )
@@ -35,26 +32,10 @@ func (c *InspectionsCmd) run(out io.Writer) error {
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/inspections", nil, &list); err != nil {
 		return err
 	}
-	switch {
-	case c.JSON:
+	if c.JSON {
 		return printJSON(out, list)
-	case len(list.Inspections) == 0:
-		_, err := fmt.Fprintln(out, "no operator has read messages")
-		return err
 	}
-	var b strings.Builder
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "BEGUN\tOPERATOR\tTENANT\tREASON")
-	for _, i := range list.Inspections {
-		tenant := i.Tenant
-		if tenant == "" {
-			tenant = "all"
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", i.At.Local().Format(time.DateTime), printable(i.Operator), tenant, printable(i.Reason))
-	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
-	_, err := io.WriteString(out, b.String())
-	return err
+	return printTable(out, list.Inspections, "no operator has read messages", "BEGUN\tOPERATOR\tTENANT\tREASON", func(i httpapi.Inspection) []string {
+		return []string{localTime(i.At, ""), printable(i.Operator), cmp.Or(i.Tenant, "all"), printable(i.Reason)}
+	})
 }

@@ -27,6 +27,7 @@ import (
 	"kith/gateway/limit"
 	"kith/gateway/outbound"
 	"kith/gateway/session"
+	"kith/gateway/signin"
 	"kith/gateway/socket"
 	"kith/gateway/wire"
 	"kith/policies"
@@ -42,6 +43,7 @@ type node struct {
 	host     *host.Host
 	socket   *socket.Server
 	door     *httpapi.Door
+	desk     *signin.Desk
 	internal *httpapi.Internal
 
 	ops       net.Listener
@@ -176,13 +178,19 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if n.config.Web {
 		page = web.Files()
 	}
+	if err := n.openDesk(tokens); err != nil {
+		return fmt.Errorf("sign-in: %w", err)
+	}
 	n.door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: n.host, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
-		Exporter: exporter{n},
+		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant,
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)
+	}
+	if box := n.config.Mailbox; box != nil {
+		n.door.ShowHere(signin.MailboxPath, box.Text)
 	}
 	if err := n.outbound.Serve(n.host); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
@@ -399,8 +407,13 @@ func (l Listen) listeners() []socket.Listener {
 
 // otherFiles returns how many file descriptors everything except the sockets may need, so
 // that connections of clients can never use these.
-func (c Config) otherFiles() int {
-	return c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
+func (c Config) otherFiles() (n int) {
+	for name, t := range c.Tenants {
+		if c.hasAccounts(name) {
+			n += t.SignIn.Connections()
+		}
+	}
+	return n + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
 }
 
 // policies returns the policy of each tenant, with its terms, and its webhook.

@@ -84,6 +84,9 @@ func (n *node) reload() {
 	n.latest = n.keepTenants(config)
 	n.reloadKeys(n.latest)
 	n.reloadWebhooks(n.latest)
+	if err := n.setAccounts(n.latest); err != nil {
+		n.log.Error("the settings for sign-in were not changed because of an error", "error", err)
+	}
 	n.certs.Reload(n.latest.TLS)
 	n.reloadLog(n.latest.Log)
 	for _, key := range later {
@@ -249,7 +252,7 @@ func reloadable(old, new Config, key []string) bool {
 	}
 	was, is := old.Tenants[key[1]], new.Tenants[key[1]]
 	switch key[2] {
-	case "keys", "audience":
+	case "keys", "audience", "sign_in":
 		return true
 	case "webhook":
 		return was.Webhook.Check == is.Webhook.Check

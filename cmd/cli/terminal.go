@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
+	"text/tabwriter"
 	"time"
 )
 
@@ -131,4 +133,26 @@ func (p *progress) clear() {
 	if !p.shown.IsZero() {
 		fmt.Fprint(p.out, "\r\033[K")
 	}
+}
+
+// printTable prints a line for each item below a head, whose columns are separated by tabs, or a sentence
+// if there is none.
+func printTable[T any](out io.Writer, items []T, none, head string, row func(T) []string) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if len(items) == 0 {
+		head = none
+	}
+	fmt.Fprintln(table, head)
+	for _, item := range items {
+		fmt.Fprintln(table, strings.Join(row(item), "\t"))
+	}
+	return table.Flush()
+}
+
+// localTime returns a time for a table, or a word for the zero time.
+func localTime(t time.Time, zero string) string {
+	if t.IsZero() {
+		return zero
+	}
+	return t.Local().Format(time.DateTime)
 }

@@ -40,6 +40,9 @@ func (c *ServeCmd) welcome(out io.Writer, n *node) error {
 	if links == "" {
 		return w.print(out)
 	}
+	if n.config.Mailbox != nil && n.config.hasAccounts(n.trialTenant(out)) {
+		links += "\nOr sign up at " + n.signInURL() + " with any address; its code appears here.\n"
+	}
 	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n"+
 		"More people: kith token NAME --link. Programs: kith examples. Ctrl-C stops it.\n", links)
 	return err

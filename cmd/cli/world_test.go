@@ -25,13 +25,13 @@ type served struct {
 }
 
 // serve starts a node, which ends with the test.
-func serve(t *testing.T, dir string) *served {
+func serve(t *testing.T, dir string, settings ...string) *served {
 	t.Helper()
-	c, err := Load(ConfigFlags{DataDir: dir, Set: []string{
+	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
 		"tenants.demo.profile=bench",
-	}}, nil)
+	}, settings...)}, nil)
 	must(t, err)
 	n, err := newNode(c, slog.New(slog.DiscardHandler), false)
 	must(t, err)

@@ -20,8 +20,8 @@ type Claims struct {
 	Expires  int64  `json:"exp"`
 }
 
-// Mint signs a token with the given claims. It is for operators. A product signs the tokens
-// of its users itself, because it can identify them.
+// Mint signs a token with the given claims. It is for operators, and for people who sign in
+// here. A product with accounts of its own signs their tokens itself.
 func Mint(private ed25519.PrivateKey, c Claims) (string, error) {
 	switch {
 	case !entity.ValidUserID(c.User):

@@ -66,10 +66,10 @@ func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
 }
 
 // Required returns the error for a device that was registered, but whose user has to do
-// something before they can use the server. reply is that of Devices.Connect.
+// something before they can use the server. reply is that of Devices.Connect or Users.Act.
 func Required(reply proto.Message) *entity.Error {
-	if r, ok := reply.(*pb.ConnectDeviceResponse); ok && r.Required != "" {
-		return entity.Errorf(entity.Restricted, "%s", r.Required)
+	if r, ok := reply.(interface{ GetRequired() string }); ok && r.GetRequired() != "" {
+		return entity.Errorf(entity.Restricted, "%s", r.GetRequired())
 	}
 	return nil
 }
@@ -220,6 +220,9 @@ func (v *Verifier) verify(token string) (verified, *entity.Error) {
 	}
 	if len(token) > MaxTokenBytes {
 		return verified{}, unauthorized("the token is longer than %d bytes", MaxTokenBytes)
+	}
+	if strings.HasPrefix(token, serverKeyPrefix) {
+		return verified{}, unauthorized("a server key works over HTTP only")
 	}
 	// The base64 decoder ignores line ends, but a token must not have any.
 	if strings.ContainsAny(token, "\r\n") {
@@ -428,7 +431,7 @@ func birthDate(claims jwt.MapClaims) (uint32, *entity.Error) {
 }
 
 // phoneNumber returns the digits of the claim "phone_number" of OpenID Connect, if the token says
-// that the number is verified. Others are ignored, because nobody signs in with a number.
+// that the number is verified. Others are ignored.
 func phoneNumber(claims jwt.MapClaims) uint64 {
 	number, _ := claims["phone_number"].(string)
 	digits, ok := entity.ParsePhoneNumber(number)

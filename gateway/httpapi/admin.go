@@ -32,6 +32,8 @@ type Admin interface {
 	Export(to io.Writer, who entity.Caller, language string) error
 	// Mark gives a person a mark, or removes it, and returns the previous one.
 	Mark(MarkRequest) (before string, err error)
+	// Keys creates or revokes a server key, if the request says so, and lists those of the tenant.
+	Keys(KeysRequest) (Keys, error)
 	// Clock returns the time of the process and that of the machine.
 	Clock() Clock
 	// AcceptClock makes the process follow the machine's clock.
@@ -79,6 +81,31 @@ type MarkRequest struct {
 // Marked is the response of POST /admin/mark.
 type Marked struct {
 	Before string `json:"before"`
+}
+
+// A KeysRequest is the body of POST /admin/keys.
+type KeysRequest struct {
+	Tenant  string   `json:"tenant,omitempty"` // empty: the only one
+	Create  string   `json:"create,omitempty"` // the name of a new key
+	Revoke  string   `json:"revoke,omitempty"` // or that of an old one
+	Scopes  []string `json:"scopes,omitempty"`
+	From    []string `json:"from,omitempty"`
+	Seconds uint32   `json:"seconds,omitempty"` // for which the key works from now on
+}
+
+// Keys is the response of POST /admin/keys.
+type Keys struct {
+	Key  string `json:"key,omitempty"` // the new one, which is never shown again
+	Keys []Key  `json:"keys"`
+}
+
+// A Key describes a server key.
+type Key struct {
+	Name    string    `json:"name"`
+	Scopes  []string  `json:"scopes"`
+	From    []string  `json:"from,omitempty"`
+	Created time.Time `json:"created"`
+	Until   time.Time `json:"until,omitzero"`
 }
 
 // DeadLetters is the response of GET /admin/deadletters.
@@ -187,6 +214,13 @@ func (i *Internal) actions() map[string]action {
 			}
 			before, err := a.Mark(req)
 			return Marked{before}, err
+		}},
+		admin + "keys": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
+			var req KeysRequest
+			if err := decodeStrictly(body, &req); err != nil {
+				return nil, entity.Errorf(entity.Invalid, `the body must be {}, {"create": "name", "scopes": ["read"]} or {"revoke": "name"}`)
+			}
+			return a.Keys(req)
 		}},
 		admin + "deadletters": {verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
 			letters, total, err := a.DeadLetters(maxLetters)

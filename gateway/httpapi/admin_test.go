@@ -141,3 +141,5 @@ func TestWhatOperatorsMayDo(t *testing.T) {
 		}
 	}
 }
+
+func (*desk) Keys(KeysRequest) (Keys, error) { return Keys{}, nil }

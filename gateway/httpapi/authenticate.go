@@ -33,7 +33,14 @@ func (d *Door) authenticated(next step) step {
 			p.challenge = challengeNone
 			return p
 		}
-		caller, lease, err := d.tokens.Verify(strings.TrimLeft(field[len(scheme):], " "))
+		token := strings.TrimLeft(field[len(scheme):], " ")
+		if tenant, hash, ok := auth.ParseServerKey(token); ok {
+			return d.keyed(x, tenant, hash, next)
+		}
+		if x.ctx.Request.Header.Peek(userField) != nil {
+			return refuse(entity.Denied, "only a server key can act as somebody else (%s)", userField)
+		}
+		caller, lease, err := d.tokens.Verify(token)
 		if err != nil {
 			return refusal(err)
 		}
@@ -93,6 +100,9 @@ func (d *Door) registered(next step) step {
 // does not meet a requirement, only a few methods are allowed. It does nothing if the device is
 // in the cache.
 func (d *Door) register(x *exchange) *problem {
+	if x.caller.Key() != "" {
+		return d.announce(x)
+	}
 	key, signOuts := device{limit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}, d.signOuts(x.caller)
 	known := d.registrations.Get(key)
 	if d.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since {

@@ -18,8 +18,12 @@ import (
 // with the announced length. The garbage collector empties the pool.
 var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
+// slowBody is the time after which a server key is checked again: it may have been revoked meanwhile.
+const slowBody = 100 * time.Millisecond
+
 // received reads the body of a request. This happens after authentication, so that an
-// unauthenticated client can make the server store no more than a header.
+// unauthenticated client can make the server store no more than a header. If the method needs no
+// token, the connection can be closed to make room until the body is there.
 func (d *Door) received(next step) step {
 	return func(x *exchange) *problem {
 		b := bodies.Get().(*bytes.Buffer)
@@ -28,12 +32,22 @@ func (d *Door) received(next step) step {
 			bodies.Put(b)
 		}()
 		c := x.ctx.Conn().(*conn)
-		c.work()
+		if !x.route.method.Open {
+			c.work()
+		}
 		if err := c.SetReadDeadline(time.Now().Add(d.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just closed to make room for another.
 		}
 		if p := receive(b, &x.ctx.Request); p != nil {
 			return p
+		}
+		if x.route.method.Open {
+			c.work()
+		}
+		if x.allowed != nil && time.Since(x.began) > slowBody {
+			if p := x.allowed(); p != nil {
+				return p
+			}
 		}
 		x.body, x.began = b.Bytes(), time.Now()
 		return next(x)

@@ -31,18 +31,7 @@ func (d *Door) called(x *exchange) *problem {
 	if p := x.route.takeKey(&x.ctx.Request.Header, req); p != nil {
 		return p
 	}
-	c, refused := d.registry.NewCall(x.route.method, x.caller, req)
-	if refused != nil {
-		return refusal(refused)
-	}
-	// The caller is considered to be waiting until the call is answered, even if that is
-	// a timeout. A closed connection does not count as gone: the client may have closed
-	// only its own side, and still wait for the response.
-	var answered atomic.Bool
-	c.Gone = answered.Load
-	x.begun = !c.Method.ReadOnly()
-	reply, p := d.await(c, size)
-	answered.Store(true)
+	reply, p := d.run(x, req, size)
 	if p != nil {
 		return p
 	}
@@ -54,6 +43,25 @@ func (d *Door) called(x *exchange) *problem {
 	}
 	x.ctx.SetContentType(out.name)
 	return nil
+}
+
+// run has a request answered by its entity, or by the gateway.
+func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *problem) {
+	if x.route.method.Gateway {
+		return d.visit(x, req)
+	}
+	c, refused := d.registry.NewCall(x.route.method, x.caller, req)
+	if refused != nil {
+		return nil, refusal(refused)
+	}
+	// The caller is considered to be waiting until the call is answered, even if that is
+	// a timeout. A closed connection does not count as gone: the client may have closed
+	// only its own side, and still wait for the response.
+	var answered atomic.Bool
+	c.Gone = answered.Load
+	x.begun = !c.Method.ReadOnly()
+	defer answered.Store(true)
+	return d.await(c, size)
 }
 
 // await runs a call and waits for its result, which is durable by then. Meanwhile the

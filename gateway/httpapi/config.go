@@ -21,8 +21,7 @@ type Config struct {
 	// arrived. It starts with a new connection, and on an idle connection with the first
 	// byte of a request. 5 s.
 	HeaderTimeout time.Duration `koanf:"header_timeout"`
-	// BodyTimeout is how long the body may take after the header. 15 s. Bodies are only
-	// read from authenticated callers.
+	// BodyTimeout is how long the body may take after the header. 15 s.
 	BodyTimeout time.Duration `koanf:"body_timeout"`
 	// IdleTimeout is how long a connection may wait for its next request. 60 s.
 	IdleTimeout time.Duration `koanf:"idle_timeout"`
@@ -42,7 +41,7 @@ type Config struct {
 	MaxConnsPerIP int `koanf:"max_conns_per_ip"`
 
 	// Origins are the websites whose pages may call the API ("https://app.example.com");
-	// "*" allows all. None by default. Tokens are never in cookies, so a page of another
+	// "*" allows all. None by default. No cookie works by itself, so a page of another
 	// website can do no more than anybody without a token. The setting also applies to
 	// WebSockets, so it is not a key of this section.
 	Origins []string `koanf:"-"`

@@ -1,6 +1,7 @@
 // Package httpapi is the HTTP API: every method of the registry as POST
-// /v1/<Service>.<Method>, in JSON or protobuf, with a bearer token. The package refers to only
-// one method by name: Devices.Connect, which registers users and devices.
+// /v1/<Service>.<Method>, in JSON or protobuf, with a bearer token. The package knows methods
+// by name only to find out who calls: with a token (authenticate.go) or a server key (keys.go).
+// Those with which people get a token go to a Desk (visit.go).
 //
 // A request passes through wrappers, each of which does one thing for all methods, and
 // then reaches one handler, which turns it into an entity.Call and waits for the Result:

@@ -23,11 +23,13 @@ import (
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter Submitter
-	Tokens    Verifier                           // cached: it is called for every request
-	Policy    func(entity.Tenant) *entity.Policy // nil for a tenant that is not served
-	Requests  *limit.Requests                    // shared with WebSocket sessions
-	SignOuts  func(entity.Caller) uint32         // changes each time that a device of the caller's user is signed out
-	Now       func() time.Time                   // for the request limits
+	Desk      Desk
+	Tenant    func(name string) (entity.Tenant, bool) // for server keys
+	Tokens    Verifier                                // cached: it is called for every request
+	Policy    func(entity.Tenant) *entity.Policy      // nil for a tenant that is not served
+	Requests  *limit.Requests                         // shared with WebSocket sessions
+	SignOuts  func(entity.Caller) uint32              // changes each time that a device of the caller's user is signed out
+	Now       func() time.Time                        // for the request limits
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
 	Page      fs.FS    // the files of the web client, by path; nil: there is none
@@ -39,6 +41,8 @@ type Door struct {
 	cfg       Config
 	registry  *entity.Registry
 	submitter Submitter
+	desk      Desk
+	tenant    func(name string) (entity.Tenant, bool)
 	tokens    Verifier
 	policy    func(entity.Tenant) *entity.Policy
 	requests  *limit.Requests
@@ -64,7 +68,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	d := &Door{
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
-		now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
+		desk: deps.Desk, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
 		requests: deps.Requests, registrations: limit.NewRecent[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if d.connect == nil {

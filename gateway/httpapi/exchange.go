@@ -15,13 +15,14 @@ import (
 
 // An exchange is one request and its response on their way through the wrappers.
 type exchange struct {
-	ctx    *fasthttp.RequestCtx
-	route  *route        // Door.nowhere until routed has found it
-	began  time.Time     // when the request was complete
-	caller entity.Caller // set by authenticated
-	lease  auth.Lease    // of the caller's token
-	body   []byte        // set by received; reused for other requests, so do not keep it
-	begun  bool          // its command may have taken effect
+	ctx     *fasthttp.RequestCtx
+	route   *route          // Door.nowhere until routed has found it
+	began   time.Time       // when the request was complete
+	caller  entity.Caller   // set by authenticated
+	lease   auth.Lease      // of the caller's token
+	body    []byte          // set by received; reused for other requests, so do not keep it
+	allowed func() *problem // checks a server key again; nil: there is none
+	begun   bool            // its command may have taken effect
 }
 
 // broken returns the problem for a request that failed because of a bug.

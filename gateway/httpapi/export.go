@@ -78,6 +78,9 @@ func (d *Door) addExport(exporter Exporter) {
 // export answers with a stream. The file is written by another goroutine, which ends with the
 // response.
 func (d *Door) export(x *exchange, exporter Exporter) *problem {
+	if x.caller.Key() != "" {
+		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
+	}
 	user := limit.UserOf(x.caller)
 	if p := d.exports.begin(user); p != nil {
 		return p

@@ -20,8 +20,9 @@ func (d *Door) limited(next step) step {
 		if wait == 0 {
 			return next(x)
 		}
-		refusal := refuse(entity.Exhausted, "there are too many requests; at most %d per minute are allowed", limit.RequestsPerMinute.Of(p))
-		refusal.Limit, refusal.retryAfter = limit.RequestsPerMinute.Of(p), wait
+		most := limit.PerMinute(limit.UserOf(x.caller), p)
+		refusal := refuse(entity.Exhausted, "there are too many requests; at most %d per minute are allowed", most)
+		refusal.Limit, refusal.retryAfter = most, wait
 		return refusal
 	}
 }

@@ -30,19 +30,18 @@ type route struct {
 func (d *Door) addRoutes() {
 	d.routes = map[string]*route{}
 	call := d.authenticated(d.received(d.limited(d.registered(d.called))))
-	for _, m := range d.registry.Methods() {
-		if m.Internal {
-			continue
-		}
+	for _, m := range d.registry.Offered() {
 		r := d.addRoute(methodPath+m.Name, m.Name, call, fasthttp.MethodPost)
-		r.method = m
+		if r.method = m; m.Open {
+			r.serve = d.received(d.called)
+		}
 		if !m.ReadOnly() {
 			r.requestID = m.New().ProtoReflect().Descriptor().Fields().ByName("request_id")
 		}
 	}
 	d.addPage("/", "index", "text/plain; charset=utf-8",
 		[]byte("This is Kith. POST "+methodPath+"<Service>.<Method> calls a method; GET "+methodPath+" lists them.\n"))
-	d.addPage(methodPath, "methods", "application/json", listPage(Describe(d.registry.Methods())))
+	d.addPage(methodPath, "methods", "application/json", listPage(Describe(d.registry.Offered())))
 	d.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
 		return unsupported(fasthttp.StatusUpgradeRequired, "this path is for WebSockets; POST %s<Service>.<Method> calls a method", methodPath)
 	}, fasthttp.MethodGet)
@@ -78,9 +77,13 @@ type MethodInfo struct {
 	Name    string      `json:"name"`
 	Path    string      `json:"path"`
 	Kind    string      `json:"kind"`  // "command" or "query"
-	On      string      `json:"on"`    // the kind of entity that handles it
+	On      string      `json:"on"`    // the kind of entity that handles it, or "gateway": over HTTP only
 	Since   uint32      `json:"since"` // the contract that introduced it
 	Request []FieldInfo `json:"request"`
+
+	Open     bool   `json:"open,omitempty"`      // it needs no token
+	AsUser   string `json:"as_user,omitempty"`   // the scope with which a server key calls it as a user
+	AsTenant string `json:"as_tenant,omitempty"` // and as the tenant
 }
 
 // A FieldInfo describes a field of a request or of a message in one.
@@ -91,21 +94,25 @@ type FieldInfo struct {
 	OneOf    string `json:"one_of,omitempty"` // only one of the fields with the same name here may be set
 }
 
-// Describe describes those of the given methods that clients may call.
+// Describe describes methods.
 func Describe(methods []*entity.Method) MethodList {
 	all := MethodList{Contract: entity.Contract, Methods: []MethodInfo{}, Types: map[string][]FieldInfo{}, Enums: map[string][]string{}}
 	for _, m := range methods {
-		if m.Internal {
-			continue
-		}
 		kind := "command"
 		if m.ReadOnly() {
 			kind = "query"
 		}
-		all.Methods = append(all.Methods, MethodInfo{
+		info := MethodInfo{
 			Name: m.Name, Path: methodPath + m.Name, Kind: kind, On: strings.ToLower(m.On.String()),
-			Since: m.Since, Request: all.fields(m.New().ProtoReflect().Descriptor()),
-		})
+			Since: m.Since, Request: all.fields(m.New().ProtoReflect().Descriptor()), Open: m.Open, AsTenant: ScopeName(m.AsTenant),
+		}
+		if m.Gateway {
+			info.On = "gateway"
+		}
+		if !m.Internal && !m.Open {
+			info.AsUser = ScopeName(m.AsUser)
+		}
+		all.Methods = append(all.Methods, info)
 	}
 	return all
 }

@@ -4,6 +4,8 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+
+	"kith/actors/entity"
 )
 
 // Addresses counts the connections of each address, so that one address cannot use up
@@ -69,3 +71,12 @@ func AddressOf(ip netip.Addr) netip.Prefix {
 	}
 	return netip.PrefixFrom(ip, bits).Masked()
 }
+
+// Stranger returns a caller for the queries of somebody who is not signed in. Queries take turns by
+// caller, so one address cannot fill the queue of all others.
+func Stranger(t entity.Tenant, ip netip.Addr) entity.Caller {
+	return entity.Caller{Tenant: t, Number: entity.UserNumber(t, "address "+AddressOf(ip).String())}
+}
+
+// IsLoopback reports whether only this machine can reach a host.
+func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }

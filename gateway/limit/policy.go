@@ -8,6 +8,9 @@ import (
 
 // The token bucket of each user.
 var (
+	keyRequestsPerMinute = entity.NewCount("key_requests_per_minute", 6000, entity.Setting[int]{Unit: "requests", Least: 0, Most: 6_000_000,
+		In:    map[string]int{"dev": 0, "bench": 0},
+		About: "bounds the requests of one server key; 0: no limit. 6,000: a hundred a second, as in Easemob."})
 	RequestsPerMinute = entity.NewCount("requests_per_minute", 1200, entity.Setting[int]{Unit: "requests", Least: 0, Most: 10_000_000,
 		In: map[string]int{"dev": 0, "bench": 0},
 		About: "limits a user's requests; 0: no limit. 1,200, or 20 per second, are more than a person makes. " +

@@ -17,8 +17,16 @@ type User struct {
 	Number uint64
 }
 
-// UserOf returns the user who makes a call.
-func UserOf(c entity.Caller) User { return User{c.Tenant, c.Number} }
+// keyBit is in the number of a User that is a server key.
+const keyBit = 1 << 62
+
+// UserOf returns the user who makes a call. A server key counts as one user, in whichever name it acts.
+func UserOf(c entity.Caller) User {
+	if key := c.Key(); key != "" {
+		return User{c.Tenant, keyBit | entity.UserNumber(c.Tenant, key)}
+	}
+	return User{c.Tenant, c.Number}
+}
 
 // DeviceOf identifies the caller's device as if it were a user, so that urgent requests
 // have a bucket of their own. It cannot collide with a user, because their numbers do
@@ -41,57 +49,49 @@ const (
 )
 
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
-// their connections and all protocols. For each bucket it only stores the time at which the
-// bucket is full again. It is safe for concurrent use.
+// their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	full *Recent[User, time.Time]
-	held held
+	buckets Buckets[User]
+	held    held
 }
 
 // NewRequests returns Requests without any users.
-func NewRequests() *Requests { return &Requests{full: NewRecent[User, time.Time](maxBuckets)} }
+func NewRequests() *Requests { return &Requests{buckets: NewBuckets[User]()} }
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how
 // long it takes until there is a token; otherwise it returns zero.
 func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Duration) {
-	if RequestsPerMinute.Of(p) == 0 {
-		return 0
-	}
-	each := time.Minute / time.Duration(RequestsPerMinute.Of(p))
-	r.full.Update(u, func(full time.Time) time.Time {
-		if full.Before(now) {
-			full = now
-		}
-		if wait = full.Sub(now) - room(p); wait > 0 {
-			return full
-		}
-		wait = 0
-		return full.Add(each)
-	})
-	return wait
+	return r.buckets.Take(u, rateOf(u, p), now)
 }
 
 // Charge takes the tokens that a request costs in addition to its first one. Call it after
 // the request has run. The bucket may go into debt, which delays the user's next requests.
 func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func() time.Time) {
 	more := max(done.Rows/rowsOfToken, done.Bytes/bytesOfToken)
-	if more == 0 || RequestsPerMinute.Of(p) == 0 {
+	if more == 0 {
 		return
 	}
-	at := now()
-	cost := time.Duration(more) * (time.Minute / time.Duration(RequestsPerMinute.Of(p)))
-	r.full.Update(u, func(full time.Time) time.Time {
+	at, rate := now(), rateOf(u, p)
+	cost := time.Duration(more) * rate.Each
+	r.buckets.full.Update(u, func(full time.Time) time.Time {
 		if full.Before(at) {
 			full = at
 		}
-		if most := at.Add(room(p) + maxDebt); full.Add(cost).After(most) {
+		if most := at.Add(rate.room() + maxDebt); full.Add(cost).After(most) {
 			return most
 		}
 		return full.Add(cost)
 	})
 }
 
-// room returns how long a bucket takes to fill, except for one token.
-func room(p *entity.Policy) time.Duration {
-	return time.Minute / time.Duration(RequestsPerMinute.Of(p)) * time.Duration(max(1, RequestBurst.Of(p))-1)
+// PerMinute returns how many requests a user or a server key may make; 0: any number.
+func PerMinute(u User, p *entity.Policy) int {
+	if u.Number&keyBit != 0 {
+		return keyRequestsPerMinute.Of(p)
+	}
+	return RequestsPerMinute.Of(p)
+}
+
+func rateOf(u User, p *entity.Policy) Rate {
+	return Rate{Per(PerMinute(u, p), time.Minute).Each, RequestBurst.Of(p)}
 }

@@ -237,3 +237,13 @@ func reason(what string, err error) error {
 	}
 	return errors.New(what + strings.ToValidUTF8(text, "�"))
 }
+
+// Post signs a body and sends it to a webhook once, at once. It is for what must not be stored, and is
+// useless later.
+func (w *Worker) Post(ctx context.Context, hook Webhook, id string, body []byte) error {
+	e, err := w.endpoint("", hook)
+	if err == nil {
+		_, err = e.post(ctx, id, body, io.Discard)
+	}
+	return err
+}

@@ -51,6 +51,9 @@ func (h *Hub) oust(e *entity.Event) {
 	ends := func(string) bool { return true }
 	switch out := e.Body.(type) {
 	case *pb.DeviceSignedOut:
+		if out.Replaced {
+			why = TooManySessions
+		}
 		ends = func(device string) bool {
 			return device == out.DeviceId || out.DeviceId == "" && device != out.KeptDeviceId
 		}

@@ -138,7 +138,7 @@ func (w *typesWriter) method(m *protogen.Method) error {
 		return fmt.Errorf("%s has no option (op)", m.Desc.FullName())
 	}
 	option := func(name protoreflect.Name) protoreflect.Value { return op.Get(op.Descriptor().Fields().ByName(name)) }
-	if option("internal").Bool() {
+	if option("internal").Bool() && option("as_tenant").Enum() == 0 {
 		return nil
 	}
 	// A method needs the field that identifies its entity.

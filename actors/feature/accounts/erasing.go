@@ -12,9 +12,6 @@ import (
 // tell for each.
 const tracesAtOnce = 200
 
-// signedOut has since when the tokens of a user are valid. The feature devices writes it.
-var signedOut = entity.OneRow[pb.SignedOut]()
-
 // begin erases the user of this entity. From now on nobody finds them, and nothing reaches them. The
 // rest follows in pages.
 func begin(tx *entity.Tx) {
@@ -52,12 +49,12 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	if _, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt, ClaimedAt: account.ClaimedAt}); err != nil {
 		return nil, entity.Errorf(entity.Overloaded, "the list of erased people cannot be written: %s", err)
 	}
-	dead, _ := signedOut.Get(tx)
+	dead, _ := user.SignedOut.Get(tx)
 	if tx.EraseAll() {
 		tx.Continue(req)
 		return resp, nil
 	}
-	signedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Their tokens stay invalid, also for the next user of the id.
+	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Their tokens stay invalid, also for the next user of the id.
 	account.Done, account.ClaimedAt = true, 0
 	user.Accounts.Put(tx, account)
 	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.FreeAccountRequest{})

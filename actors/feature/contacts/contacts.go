@@ -26,6 +26,7 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(clear),
 
 	entity.Before(connected),
+	entity.After(renumbered),
 	entity.Command(hold),
 	entity.Command(lose),
 	entity.After(erased),

@@ -60,7 +60,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		if err := validateNames(tx, c.FirstName, c.LastName); err != nil {
 			return nil, err
 		}
-		key := pb.ImportedContactKey{Number: seal(tx, digits)}
+		key := pb.ImportedContactKey{Number: tx.SealedNumber(digits)}
 		row := imported.Edit(tx, key)
 		if !imported.Has(tx, key) {
 			fresh = append(fresh, key.Number)

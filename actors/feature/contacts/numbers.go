@@ -1,8 +1,8 @@
 package contacts
 
 import (
+	"cmp"
 	"encoding/binary"
-	"encoding/hex"
 	"strconv"
 	"time"
 
@@ -20,18 +20,11 @@ var (
 	holders = entity.OneRow[pb.NumberHolder]()
 )
 
-// seal returns the keyed hash that stands for a phone number in rows, and names its entity. The
-// plus keeps it apart from all usernames.
-func seal(v entity.Viewer, digits uint64) string {
-	const bytes = 16 // So many that no two numbers have the same.
-	return "+" + hex.EncodeToString(v.Seal("phone number", strconv.FormatUint(digits, 10))[:bytes])
-}
-
 // connected runs when a device connects: it takes the phone number from the token, and looks for
 // contacts again if the last time was long ago. If the device is refused, nothing of it happens.
 func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
-		prove(tx, seal(tx, req.PhoneNumber), req.IssuedAt)
+		prove(tx, tx.SealedNumber(req.PhoneNumber), req.IssuedAt)
 	}
 	book, _ := books.Get(tx)
 	if book.GetImported() == 0 || book.LookAt > tx.Now().UnixMilli() {
@@ -44,6 +37,15 @@ func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	return nil
 }
 
+// renumbered takes the phone number from the credentials of somebody who signs in here.
+func renumbered(tx *entity.Tx, _ *pb.CredentialsChanged) error {
+	if user.Credentials.Has(tx) {
+		old, _ := owns.Get(tx)
+		prove(tx, user.Credential(tx, pb.Credential_PHONE).GetName(), max(tx.Now().Unix(), old.GetIssuedAt()+1))
+	}
+	return nil
+}
+
 // prove notes that a token has a phone number. Only a newer token than the last one counts, because
 // other devices may still have one with an earlier number.
 func prove(tx *entity.Tx, number string, issued int64) {
@@ -51,12 +53,15 @@ func prove(tx *entity.Tx, number string, issued int64) {
 	if issued <= old.GetIssuedAt() || number == old.GetNumber() {
 		return
 	}
-	me := tx.Caller().User
+	account, _ := user.Accounts.Get(tx)
+	me := cmp.Or(account.GetUserId(), tx.Caller().User) // The caller may be who has taken the number.
 	if old.GetNumber() != "" {
 		tx.Tell(entity.Name(tx.Self().Tenant, old.Number), &pb.HoldNumberRequest{Number: old.Number, UserId: me})
 	}
 	owns.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
-	tx.Tell(entity.Name(tx.Self().Tenant, number), &pb.HoldNumberRequest{Number: number, UserId: me, IssuedAt: issued})
+	if number != "" {
+		tx.Tell(entity.Name(tx.Self().Tenant, number), &pb.HoldNumberRequest{Number: number, UserId: me, IssuedAt: issued})
+	}
 }
 
 // hold runs on the entity of the number. Numbers are given to other people after a while, so it

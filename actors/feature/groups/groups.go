@@ -96,7 +96,7 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 }
 
 func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
-	if _, there := conversation.Member(v, v.Caller().User); !there {
+	if _, there := conversation.Member(v, v.Caller().User); !there && !v.Caller().IsTenant() {
 		return face(v, req)
 	}
 	info, me, err := require(v)

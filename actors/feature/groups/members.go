@@ -134,6 +134,8 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, nobody(tx)
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "you cannot remove yourself; use Groups.Leave")
+	case them.Role == pb.Role_OWNER && tx.Caller().IsTenant():
+		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
 	case them.Role >= me.Role:
 		return nil, entity.Errorf(entity.Denied, "only the owner can remove an admin")
 	case there:

@@ -43,7 +43,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err := conversation.ValidateContent(tx, req.Content); err != nil {
 		return nil, err
 	}
-	message := &pb.MessageSent{Content: req.Content}
+	message := &pb.MessageSent{Content: req.Content, System: tx.Caller().IsTenant()}
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !conversation.Wrote(tx, message):
+	case !conversation.Wrote(tx, message) || sent.System:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can edit it")
 	case sent.Revoked:
 		return nil, conversation.Revoked(req.Seq)
@@ -126,11 +126,11 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 
 // mayRevoke returns an error if a member may not revoke a message. In a direct conversation,
 // the author may, and if the policy allows it also the other person. In a group or a channel,
-// the author may, and admins may at any time.
+// the author may, and admins may at any time. The tenant may everywhere.
 func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	policy := tx.Policy()
 	author := message.By == member.UserId
-	if conversation.Of(tx).Type == pb.Conversation_DIRECT {
+	if conversation.Of(tx).Type == pb.Conversation_DIRECT && !tx.Caller().IsTenant() {
 		if !author && !revokeDirectByEither.Of(policy) {
 			return entity.Errorf(entity.Denied, "only the author of a message can revoke it")
 		}

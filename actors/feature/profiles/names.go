@@ -2,6 +2,7 @@ package profiles
 
 import (
 	"strings"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -25,13 +26,22 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	}
 	me := tx.Caller().User
 	switch owner, ok := owners.Get(tx); {
-	case ok && owner.UserId != me:
+	case ok && owner.UserId != me && !lapsed(tx, owner):
 		return nil, entity.Errorf(entity.Conflict, "the username %s is taken", req.Username)
-	case !ok:
+	case !ok || owner.Until != 0:
 		owners.Put(tx, &pb.NameOwner{UserId: me, At: tx.Now().UnixMilli()})
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.NamedRequest{Username: req.Username})
 	return &pb.ClaimNameResponse{}, nil
+}
+
+// heldFor is how long somebody can take back a username that they have given up. 30 min, as in Telegram.
+const heldFor = 30 * time.Minute
+
+// lapsed reports whether a username was given up long enough ago, or when the clock was ahead.
+func lapsed(tx *entity.Tx, owner *pb.NameOwner) bool {
+	left := time.UnixMilli(owner.Until).Sub(tx.Now())
+	return owner.Until != 0 && (left <= 0 || left > heldFor)
 }
 
 // drop runs on the entity of the username.
@@ -39,10 +49,12 @@ func drop(tx *entity.Tx, req *pb.DropNameRequest) (*pb.DropNameResponse, error) 
 	if err := validateName(req.Username); err != nil {
 		return nil, err
 	}
-	if owner, _ := owners.Get(tx); owner.GetUserId() != tx.Caller().User {
+	owner := owners.Edit(tx)
+	if owner.UserId != tx.Caller().User || owner.Until != 0 {
 		return nil, entity.Errorf(entity.NotFound, "the username %s is not yours", req.Username)
 	}
-	owners.Delete(tx)
+	owner.Until = tx.Now().Add(heldFor).UnixMilli()
+	owners.Put(tx, owner)
 	tx.Tell(tx.Caller().Ref(), &pb.UnnamedRequest{Username: req.Username})
 	return &pb.DropNameResponse{}, nil
 }
@@ -53,7 +65,7 @@ func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error)
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
-	if !ok {
+	if !ok || owner.Until != 0 {
 		return nil, entity.Errorf(entity.NotFound, "nobody has the username %s", req.Username)
 	}
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil
@@ -71,6 +83,7 @@ func named(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
 	}
 	if old != "" && !strings.EqualFold(old, req.Username) {
 		tx.Tell(entity.Name(tx.Self().Tenant, old), &pb.DropNameRequest{Username: old})
+		gaveUp(tx, old)
 	}
 	p.Username = req.Username
 	user.Profiles.Put(tx, p)
@@ -85,10 +98,17 @@ func unnamed(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error)
 	if !strings.EqualFold(p.Username, req.Username) {
 		return &pb.UnnamedResponse{}, nil
 	}
+	gaveUp(tx, p.Username)
 	p.Username = ""
 	user.Profiles.Put(tx, p)
 	tx.Emit(&pb.ProfileChanged{})
 	return &pb.UnnamedResponse{}, nil
+}
+
+// gaveUp notes an earlier username, whose entity still knows the user for a while.
+func gaveUp(tx *entity.Tx, username string) {
+	user.Leads(tx, entity.Name(tx.Self().Tenant, username))
+	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
 }
 
 // erased gives up the username of an erased person.

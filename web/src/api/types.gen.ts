@@ -35,6 +35,17 @@ export interface Methods {
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
+  /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
+  'Users.Create': [CreateUserRequest, CreateUserResponse];
+  'Users.Get': [GetUserRequest, GetUserResponse];
+  /**
+   * Suspend disconnects somebody and keeps them out. They can still get a copy of their data, and
+   * delete it.
+   */
+  'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
+  'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
+  /** Token returns an access token for a user, in tenants with `accounts = "kith"`. */
+  'Users.Token': [UserTokenRequest, UserTokenResponse];
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. Only admins may do this. */
   'Channels.Change': [ChangeChannelRequest, ChangeChannelResponse];
@@ -105,6 +116,8 @@ export interface Methods {
   'Messages.Forward': [ForwardRequest, ForwardResponse];
   /** History returns a page of messages. */
   'Messages.History': [HistoryRequest, HistoryResponse];
+  /** Set gives a mark to a person, or removes it. Only the operator can do this, with `kith mark`. */
+  'Marks.Set': [SetMarkRequest, SetMarkResponse];
   /** Get returns the cards of people. Those who do not exist are left out. */
   'People.Get': [GetPeopleRequest, GetPeopleResponse];
   /** Look returns the caller's own card as somebody else gets it. */
@@ -338,7 +351,7 @@ export interface Methods {
    * username.
    */
   'Profiles.ClaimName': [ClaimNameRequest, ClaimNameResponse];
-  /** DropName gives up a username of the caller. Others can claim it afterwards. */
+  /** DropName gives up a username of the caller. Others can claim it half an hour later. */
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
   /** Find returns the user who has a username. */
   'Profiles.Find': [FindNameRequest, FindNameResponse];
@@ -350,6 +363,56 @@ export interface Methods {
    * channel.
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
+  /** Ways returns how people can sign in here. It is empty if they cannot. */
+  'SignIn.Ways': [SignInWaysRequest, SignInWaysResponse];
+  /**
+   * SendCode sends six digits to a mail address or a phone number. The reply is the same whether
+   * there is an account or not.
+   */
+  'SignIn.SendCode': [SendCodeRequest, SendCodeResponse];
+  /** UsePasskey returns what navigator.credentials.get needs. */
+  'SignIn.UsePasskey': [UsePasskeyRequest, UsePasskeyResponse];
+  /** UseProvider returns the page of another service, at which the person signs in. */
+  'SignIn.UseProvider': [UseProviderRequest, UseProviderResponse];
+  /**
+   * UseLink begins to sign in with a QR code. Call Finish every two seconds: it returns the link to
+   * show, until a device that is signed in has approved it.
+   */
+  'SignIn.UseLink': [UseLinkRequest, UseLinkResponse];
+  /** Finish checks a proof, and returns tokens or what is still missing. It can be repeated. */
+  'SignIn.Finish': [FinishSignInRequest, FinishSignInResponse];
+  /**
+   * Reset is for somebody who has neither the second password nor its recovery address. All devices
+   * of the account are told, and can stop it for a week.
+   */
+  'SignIn.Reset': [ResetSignInRequest, ResetSignInResponse];
+  /**
+   * Refresh exchanges a refresh token for new tokens. Each works once. Store the request_id before
+   * the call, and repeat the call with it until there is a reply: any other use of an old refresh
+   * token signs the device out.
+   */
+  'SignIn.Refresh': [RefreshRequest, RefreshResponse];
+  'Credentials.List': [ListCredentialsRequest, ListCredentialsResponse];
+  /**
+   * Confirm proves again who uses this device: with the second factor if there is one, and otherwise
+   * with any credential.
+   */
+  'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
+  /** Add adds what a proof proves. An address or a number replaces the earlier one, which is then free. */
+  'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
+  /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
+  'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
+  'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
+  /** Remove is refused for the last way to sign in. */
+  'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
+  /** ShowLink says which device shows a QR code. To sign it in, pass the challenge to Add. */
+  'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
+  /** Recognize says that an unusual sign-in was the user's own. */
+  'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
+  /** SetReset begins or stops the wait after which the second password is removed. */
+  'Credentials.SetReset': [SetResetRequest, SetResetResponse];
+  /** Log returns what has happened to the account, the latest first. */
+  'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   'Terms.Get': [GetTermsRequest, GetTermsResponse];
   /**
    * Accept records that the caller has accepted the current version. Consents.History returns
@@ -385,6 +448,7 @@ export type Query =
   | 'Accounts.Deletion'
   | 'Accounts.Get'
   | 'Ages.Get'
+  | 'Users.Get'
   | 'Channels.Views'
   | 'Consents.List'
   | 'Consents.History'
@@ -421,6 +485,10 @@ export type Query =
   | 'Profiles.Find'
   | 'Reactions.List'
   | 'Reactions.Actors'
+  | 'SignIn.Ways'
+  | 'Credentials.List'
+  | 'Credentials.ShowLink'
+  | 'Credentials.Log'
   | 'Terms.Get'
   | 'Timers.AutoDelete'
   | 'Timers.Scheduled';
@@ -490,6 +558,8 @@ export interface Events {
   ProfileChanged: ProfileChanged;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
+  CredentialsChanged: CredentialsChanged;
+  SignedIn: SignedIn;
   TermsAccepted: TermsAccepted;
   AutoDeleteChanged: AutoDeleteChanged;
   ScheduledChanged: ScheduledChanged;
@@ -736,6 +806,53 @@ export interface GetAgeResponse {
  */
 export interface AgeChanged {
   band?: AgeBand;
+}
+
+export interface CreateUserRequest {
+  user_id: string;
+}
+
+export interface CreateUserResponse {
+  created?: boolean;
+}
+
+export interface GetUserRequest {
+  user_id: string;
+}
+
+export interface GetUserResponse {
+  /** Unix milliseconds. */
+  created_at?: number;
+  online?: boolean;
+  /** The reason; empty: they are not. */
+  suspended_for?: string;
+}
+
+export interface SuspendUserRequest {
+  request_id?: string;
+  user_id: string;
+  /** The person can read it. */
+  reason?: string;
+}
+
+export type SuspendUserResponse = Record<string, never>;
+
+export interface ReinstateUserRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type ReinstateUserResponse = Record<string, never>;
+
+export interface UserTokenRequest {
+  user_id?: string;
+  device_id?: string;
+  /** Seconds. Default: access_token_life. */
+  expires_in?: number;
+}
+
+export interface UserTokenResponse {
+  access_token?: string;
 }
 
 /** CreateChannelRequest must have a request_id: the id of the channel is computed from it. */
@@ -1049,7 +1166,9 @@ export type Requirement =
   /** They need a guardian who allows them to use the server: Guardians.Invite. */
   | 'HAVE_GUARDIAN'
   /** They have deleted their account, and can still keep it: Accounts.Keep. */
-  | 'KEEP_ACCOUNT';
+  | 'KEEP_ACCOUNT'
+  /** The tenant has suspended them. Only it can end that. */
+  | 'BE_REINSTATED';
 
 export type RequirementsRequest = Record<string, never>;
 
@@ -1058,6 +1177,8 @@ export interface RequirementsResponse {
   requirements?: Requirement[];
   /** Only with KEEP_ACCOUNT: when it is too late, in Unix milliseconds. */
   account_ends_at?: number;
+  /** Only with BE_REINSTATED: the reason. */
+  suspended_for?: string;
 }
 
 export type ListDevicesRequest = Record<string, never>;
@@ -1113,6 +1234,8 @@ export interface DeviceSignedOut {
   device_id?: string;
   /** The device that is still signed in, if `device_id` is empty. */
   kept_device_id?: string;
+  /** The user has too many devices, and a newer one has taken its place. */
+  replaced?: boolean;
 }
 
 /**
@@ -1388,6 +1511,8 @@ export interface MessageSent {
    * message does not show its author.
    */
   replied_by?: string;
+  /** The app itself has sent it, with a server key. It has no author. */
+  system?: boolean;
 }
 
 export interface MessageEdited {
@@ -1425,6 +1550,18 @@ export type Mark =
   | 'SCAM'
   /** They pretend to be somebody else. */
   | 'FAKE';
+
+export interface SetMarkRequest {
+  user_id: string;
+  /** Replaces the previous one. MARK_UNSPECIFIED removes it. */
+  mark?: Mark;
+  reason?: string;
+}
+
+export interface SetMarkResponse {
+  /** The previous mark. */
+  before?: Mark;
+}
 
 /** MarkChanged tells the user's devices that their mark has changed. They get it with People.Get. */
 export type MarkChanged = Record<string, never>;
@@ -3107,6 +3244,375 @@ export interface ReactionsNow {
   /** Seq of the message. */
   seq?: number;
   counts?: ReactionCount[];
+}
+
+export type CredentialWay =
+  | 'WAY_UNSPECIFIED'
+  /** A code that is sent to an address. */
+  | 'MAIL'
+  /** A code that is sent to a number, or a call. */
+  | 'PHONE'
+  | 'PASSWORD'
+  | 'PASSKEY'
+  /** An account of another service (OpenID Connect). */
+  | 'PROVIDER'
+  /** A device that is signed in has approved a link. */
+  | 'OTHER_DEVICE'
+  /** It is asked for after all other ways except a passkey. */
+  | 'SECOND_PASSWORD'
+  /** A code to this address removes the second password. It signs nobody in. */
+  | 'RECOVERY_MAIL';
+
+export type SecurityEntryWhat =
+  | 'WHAT_UNSPECIFIED'
+  /** detail: the device. */
+  | 'SIGNED_IN'
+  /** detail: the device; empty: all others. */
+  | 'SIGNED_OUT'
+  /** A refresh token was used twice, so its device was signed out. */
+  | 'TOKEN_REUSED'
+  | 'CREDENTIAL_ADDED'
+  | 'CREDENTIAL_REMOVED'
+  | 'RESET_ASKED'
+  | 'RESET_STOPPED'
+  /** detail: the earlier one. */
+  | 'USERNAME_CHANGED'
+  /** A server key has called a method in their name in this hour. detail: the method. */
+  | 'APP_ACTED'
+  /** detail: the reason. */
+  | 'SUSPENDED'
+  | 'REINSTATED';
+
+/** A Doubt is a reason why a sign-in is unusual. */
+export type SecurityEntryDoubt =
+  | 'DOUBT_UNSPECIFIED'
+  | 'NEW_DEVICE'
+  | 'NEW_NETWORK'
+  | 'AFTER_WRONG_TRIES'
+  | 'AFTER_LONG_ABSENCE'
+  | 'MANY_AT_ONCE';
+
+/**
+ * A SecurityEntry is a line in the log that people read to see whether somebody else uses their
+ * account.
+ */
+export interface SecurityEntry {
+  what?: SecurityEntryWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  detail?: string;
+  way?: CredentialWay;
+  /** Of a sign-in, without the end of the address: "203.0.113.0/24". */
+  network?: string;
+  doubts?: SecurityEntryDoubt[];
+  /** The name of the key that has done it, if one has. */
+  server_key?: string;
+}
+
+/** An Installation is the app that signs in. */
+export interface Installation {
+  /** Empty: the only one that has accounts, or whose sign_in.url has this host. */
+  tenant?: string;
+  /**
+   * 22 to 128 random characters, which the app chooses once and shows to nobody. The id of the device
+   * is computed from them. Challenges and refresh tokens work only together with them.
+   */
+  secret?: string;
+  model?: string;
+  os?: string;
+  app?: string;
+}
+
+/** A Proof is the answer to a challenge, or a password. */
+export interface Proof {
+  /** Empty: the answer is a password. */
+  challenge?: string;
+  /**
+   * The code; the JSON of the PublicKeyCredential; the address to which the provider has returned;
+   * nothing for a link; or the password.
+   */
+  answer?: string;
+  /** With a password as the first proof: a username, a mail address or a phone number. */
+  name?: string;
+}
+
+export interface Tokens {
+  user_id?: string;
+  access_token?: string;
+  /** Seconds for which the access token is valid. */
+  expires_in?: number;
+  /** Empty if it is in a cookie. */
+  refresh_token?: string;
+}
+
+export interface SignInWaysRequest {
+  tenant?: string;
+}
+
+export interface SignInWaysResponse {
+  mail?: boolean;
+  sms?: boolean;
+  call?: boolean;
+  passkeys?: boolean;
+  /** A username and a password are enough for a new account. */
+  password_sign_up?: boolean;
+  providers?: ProviderItem[];
+  /** Of the web client. Passkeys and providers work there. */
+  url?: string;
+  /** On a development server: the path of the page that shows the codes. */
+  codes?: string;
+}
+
+export interface ProviderItem {
+  provider?: string;
+  title?: string;
+}
+
+export interface SendCodeRequest {
+  installation?: Installation;
+  /** A mail address, or a phone number with a plus. */
+  to?: string;
+  /** Call the number instead. The code is the last six digits of the caller's. */
+  call?: boolean;
+  /** en, ru or zh. */
+  language?: string;
+}
+
+export interface SendCodeResponse {
+  challenge?: string;
+  /** Seconds. */
+  expires_in?: number;
+  /** Seconds until this device can have another code. */
+  again_in?: number;
+  /** How the calling number begins. */
+  caller?: string;
+}
+
+export interface UsePasskeyRequest {
+  installation?: Installation;
+}
+
+export interface UsePasskeyResponse {
+  challenge?: string;
+  /** PublicKeyCredentialRequestOptionsJSON. */
+  options?: string;
+}
+
+export interface UseProviderRequest {
+  installation?: Installation;
+  provider?: string;
+  /** One of the provider's return_urls. Default: the web client. */
+  return_to?: string;
+}
+
+export interface UseProviderResponse {
+  challenge?: string;
+  url?: string;
+}
+
+export interface UseLinkRequest {
+  installation?: Installation;
+}
+
+export interface UseLinkResponse {
+  challenge?: string;
+}
+
+export interface FinishSignInRequest {
+  installation?: Installation;
+  proof?: Proof;
+  /**
+   * From SecondFactor. The proof is then the second password, a passkey, or a code that was sent to the
+   * recovery address.
+   */
+  ticket?: string;
+  /** Create an account: with a username and a password, or for a number whose account is dormant. */
+  sign_up?: boolean;
+  /** For pages: put the refresh token into a cookie that scripts cannot read. */
+  cookie?: boolean;
+  request_id?: string;
+}
+
+export interface FinishSignInResponse {
+  // At most one of the next 3.
+  tokens?: Tokens;
+  second_factor?: SecondFactor;
+  /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
+  link?: string;
+  /** The account is new. */
+  created?: boolean;
+  /**
+   * The number belongs to an account that nobody has used for a month, so it may have a new owner. It
+   * does not open that account alone. Use another way, or repeat the call with sign_up.
+   */
+  dormant?: boolean;
+}
+
+export interface SecondFactor {
+  ticket?: string;
+  hint?: string;
+  /** The label of the recovery address, if there is one. */
+  recovery?: string;
+  /** The account has one. */
+  passkey?: boolean;
+  /** As in ResetSignInResponse. */
+  reset_at?: number;
+}
+
+export interface ResetSignInRequest {
+  installation?: Installation;
+  ticket?: string;
+}
+
+export interface ResetSignInResponse {
+  /** When the second password is removed, in Unix milliseconds. */
+  reset_at?: number;
+  /**
+   * The account stays closed, because a number alone proves too little. Instead, the number is free
+   * for a new account from then on.
+   */
+  number_only?: boolean;
+}
+
+export interface RefreshRequest {
+  installation?: Installation;
+  request_id?: string;
+  refresh_token?: string;
+  /** Without refresh_token: whose cookie has it. */
+  user_id?: string;
+}
+
+export interface RefreshResponse {
+  tokens?: Tokens;
+}
+
+export type ListCredentialsRequest = Record<string, never>;
+
+export interface ListCredentialsResponse {
+  credentials?: CredentialItem[];
+  /** This device can change them without Confirm. */
+  confirmed?: boolean;
+  /**
+   * This device has signed in unusually. It can change them from this time on, in Unix milliseconds, or
+   * when another device has recognized it. 0: now.
+   */
+  trusted_at?: number;
+  /** As in ResetSignInResponse; 0: nobody waits. */
+  reset_at?: number;
+  /** Of other devices, until they are recognized or signed out from here. */
+  unusual?: UnusualSignIn[];
+}
+
+export interface CredentialItem {
+  id?: number;
+  way?: CredentialWay;
+  label?: string;
+  /** Unix milliseconds. */
+  added_at?: number;
+}
+
+export interface UnusualSignIn {
+  device_id?: string;
+  entry?: SecurityEntry;
+}
+
+export interface ConfirmIdentityRequest {
+  proof?: Proof;
+  /** That has got the challenge from SignIn. */
+  installation?: Installation;
+}
+
+export type ConfirmIdentityResponse = Record<string, never>;
+
+export interface AddCredentialRequest {
+  proof?: Proof;
+  /** The mail address is the one that recovers the second password. */
+  recovery?: boolean;
+  /** Of a passkey. */
+  label?: string;
+  /** For server keys, instead of a proof: a mail address or a phone number that the app has verified. */
+  verified?: string;
+  /** That has got the challenge from SignIn. */
+  installation?: Installation;
+}
+
+export type AddCredentialResponse = Record<string, never>;
+
+export interface NewPasskeyRequest {
+  /** Of the account, as the person's device shows it. The server does not store it. */
+  name?: string;
+}
+
+export interface NewPasskeyResponse {
+  challenge?: string;
+  /** PublicKeyCredentialCreationOptionsJSON. */
+  options?: string;
+}
+
+export interface SetPasswordRequest {
+  password?: string;
+  /** Set the second password. */
+  second?: boolean;
+  /** Of the second password. */
+  hint?: string;
+}
+
+export type SetPasswordResponse = Record<string, never>;
+
+export interface RemoveCredentialRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type RemoveCredentialResponse = Record<string, never>;
+
+export interface ShowLinkRequest {
+  link?: string;
+}
+
+export interface ShowLinkResponse {
+  challenge?: string;
+  /** As it describes itself. */
+  device?: string;
+  network?: string;
+  /** It is in the same network as the caller. */
+  nearby?: boolean;
+}
+
+export interface RecognizeDeviceRequest {
+  request_id?: string;
+  device_id?: string;
+}
+
+export type RecognizeDeviceResponse = Record<string, never>;
+
+export interface SetResetRequest {
+  request_id?: string;
+  wanted?: boolean;
+}
+
+export type SetResetResponse = Record<string, never>;
+
+export interface SecurityLogRequest {
+  cursor?: string;
+  limit?: number;
+}
+
+export interface SecurityLogResponse {
+  entries?: SecurityEntry[];
+  /** Of the next page; empty: there is none. */
+  cursor?: string;
+}
+
+/** CredentialsChanged says that Credentials.List returns something else now. */
+export type CredentialsChanged = Record<string, never>;
+
+/** SignedIn says that a device has proved who uses it. */
+export interface SignedIn {
+  device_id?: string;
+  model?: string;
+  os?: string;
+  app?: string;
 }
 
 export interface GetTermsRequest {

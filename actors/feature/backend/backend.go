@@ -1,0 +1,83 @@
+// Package backend has what the back end of an app needs: server keys, and what only they can do to
+// users. Everything else that a key can do is an option of a method (as_user, as_tenant), which
+// package httpapi checks.
+package backend
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the back end of an app.
+var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
+	entity.Command(create),
+	entity.Query(get),
+	entity.Command(suspend),
+	entity.Command(reinstate),
+	entity.Command(act),
+
+	entity.Command(createKey),
+	entity.Command(revokeKey),
+	entity.Query(listKeys),
+}}
+
+func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, error) {
+	if err := user.Claim(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	return &pb.CreateUserResponse{Created: user.SignUp(tx)}, nil
+}
+
+// existing returns a copy of the account of a user.
+func existing(v entity.Viewer, id string) (*pb.Account, error) {
+	account := user.Accounts.Edit(v)
+	if account.UserId != id || account.CreatedAt == 0 {
+		return nil, entity.Errorf(entity.NotFound, "there is no user %s", id)
+	}
+	return account, nil
+}
+
+func get(v *entity.View, req *pb.GetUserRequest) (*pb.GetUserResponse, error) {
+	account, err := existing(v, req.UserId)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.GetUserResponse{CreatedAt: account.CreatedAt, Online: v.Online(), SuspendedFor: account.SuspendedFor}, nil
+}
+
+func suspend(tx *entity.Tx, req *pb.SuspendUserRequest) (*pb.SuspendUserResponse, error) {
+	if err := user.ValidateReason(req.Reason); err != nil {
+		return nil, err
+	}
+	return &pb.SuspendUserResponse{}, setSuspended(tx, req.UserId, req.Reason, pb.SecurityEntry_SUSPENDED)
+}
+
+func reinstate(tx *entity.Tx, req *pb.ReinstateUserRequest) (*pb.ReinstateUserResponse, error) {
+	return &pb.ReinstateUserResponse{}, setSuspended(tx, req.UserId, "", pb.SecurityEntry_REINSTATED)
+}
+
+func setSuspended(tx *entity.Tx, id, reason string, what pb.SecurityEntry_What) error {
+	account, err := existing(tx, id)
+	if err != nil || account.SuspendedFor == reason {
+		return err
+	}
+	account.SuspendedFor = reason
+	user.Accounts.Put(tx, account)
+	user.Log(tx, &pb.SecurityEntry{What: what, Detail: reason})
+	if reason != "" {
+		tx.Emit(&pb.UserRestricted{})
+	}
+	return nil
+}
+
+// act writes one row an hour for each key and method, so most calls write nothing.
+func act(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, error) {
+	if _, err := existing(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_APP_ACTED, Detail: req.Method, At: tx.Now().Truncate(time.Hour).UnixMilli()})
+	return &pb.ActAsUserResponse{Required: user.Required(tx)}, nil
+}

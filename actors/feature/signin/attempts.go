@@ -1,0 +1,105 @@
+package signin
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// All unknown devices share the attempts of a name, so that more devices are not more guesses. Each
+// known device has its own, so that a stranger cannot lock anybody out.
+
+var (
+	codesPerDay = entity.NewCount("codes_per_day", 5, entity.Setting[int]{Unit: "codes", Least: 1, Most: 100,
+		In:    map[string]int{"dev": 100, "bench": 100},
+		About: "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
+	codePause = entity.NewSpan("code_pause", time.Minute, entity.Setting[time.Duration]{Least: 0, Most: 10 * time.Minute,
+		In:    map[string]time.Duration{"dev": 0, "bench": 0},
+		About: "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
+)
+
+const (
+	// maxTries bounds the wrong guesses at one code.
+	maxTries = 5
+	// maxGuesses bounds the wrong passwords of an hour, and the wrong second passwords of a day.
+	maxGuesses = 10
+	// maxAttempts bounds the row of a name, whatever the number of its known devices.
+	maxAttempts = 500
+)
+
+var attempts = entity.OneRow[pb.Attempts]()
+
+// allowance returns how many attempts are allowed in which time, and the first pause between them.
+func allowance(tx *entity.Tx, way pb.Credential_Way) (most int, window, pause time.Duration) {
+	switch way {
+	case pb.Credential_PASSWORD:
+		return maxGuesses, time.Hour, 0
+	case pb.Credential_SECOND_PASSWORD:
+		return maxGuesses, day, 0
+	}
+	return codesPerDay.Of(tx), day, codePause.Of(tx)
+}
+
+// after returns the pause after a number of codes that were not answered.
+func after(unanswered int, pause time.Duration) time.Duration {
+	return pause * []time.Duration{0, 1, 2, 5}[min(unanswered, 3)]
+}
+
+func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse, error) {
+	most, window, pause := allowance(tx, req.Way)
+	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.Seal("attempt", req.Name, tx.Caller().Device))
+	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
+	counted, unanswered, last := 0, 0, int64(0)
+	for _, a := range row.Attempts {
+		if a.Known == req.Known && (!a.Known || a.Device == me) {
+			counted++
+		}
+		if a.Device == me {
+			if unanswered, last = unanswered+1, a.At; a.Answered {
+				unanswered = 0
+			}
+		}
+	}
+	switch wait := after(unanswered, pause); {
+	case counted >= most || len(row.Attempts) >= maxAttempts:
+		return nil, entity.Errorf(entity.Exhausted, "there were too many attempts; try again later, or on a device on which you have signed in before")
+	case within(tx, last, wait):
+		return nil, entity.Errorf(entity.Exhausted, "a code is on its way; you can ask for another one in %.0f seconds", time.UnixMilli(last).Add(wait).Sub(tx.Now()).Seconds())
+	}
+	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: req.Known})
+	row.Until = tx.Now().Add(window).UnixMilli()
+	attempts.Put(tx, row)
+	return &pb.BeginAttemptResponse{AgainIn: uint32(after(unanswered+1, pause) / time.Second)}, nil
+}
+
+// try does not refuse a wrong guess, because a refused command would not count it.
+func try(tx *entity.Tx, req *pb.TryCodeRequest) (*pb.TryCodeResponse, error) {
+	row, resp := attempts.Edit(tx), &pb.TryCodeResponse{}
+	switch i := slices.IndexFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return a.Id == req.Id }); {
+	case i < 0 || row.Attempts[i].WrongTries >= maxTries:
+		return nil, entity.Errorf(entity.Expired, "this code does not work any more; ask for a new one")
+	case req.Right:
+		resp.First, row.Attempts[i].Answered = !row.Attempts[i].Answered, true
+	default:
+		row.Attempts[i].WrongTries++
+	}
+	for _, a := range row.Attempts {
+		resp.WrongTries += a.WrongTries
+	}
+	attempts.Put(tx, row)
+	return resp, nil
+}
+
+func withdraw(tx *entity.Tx, req *pb.WithdrawAttemptRequest) (*pb.WithdrawAttemptResponse, error) {
+	row := attempts.Edit(tx)
+	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return a.Id == req.Id })
+	if len(row.Attempts) == 0 {
+		attempts.Delete(tx)
+	} else {
+		attempts.Put(tx, row)
+	}
+	return &pb.WithdrawAttemptResponse{Others: uint32(len(row.Attempts))}, nil
+}

@@ -1,0 +1,178 @@
+package signin
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxCredentials bounds the credentials of a user. 24: a passkey for each device, and all others.
+	maxCredentials = 24
+	// maxLabelChars bounds the name of a passkey and the hint of a password.
+	maxLabelChars = 64
+)
+
+// listed returns the credentials that stay. The approval of a link is used once.
+func listed(v entity.Viewer) []*pb.Credential {
+	return slices.DeleteFunc(user.Credentials.Edit(v).Credentials, func(c *pb.Credential) bool { return c.Way == pb.Credential_OTHER_DEVICE })
+}
+
+func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListCredentialsResponse{Confirmed: confirmed(v), ResetAt: user.Credentials.Edit(v).ResetAt}
+	for _, c := range listed(v) {
+		resp.Credentials = append(resp.Credentials, &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt})
+	}
+	for key, d := range known.Scan(v, nil) {
+		if key == thisDevice(v) && waits(v, d) {
+			resp.TrustedAt = d.TrustedAt
+		}
+		if judges(v, d) {
+			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Unusual})
+		}
+	}
+	return resp, nil
+}
+
+func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
+	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
+	allowed := requireConfirmed
+	if c.Way == pb.Credential_OTHER_DEVICE {
+		allowed = requireTrusted
+	}
+	if err := allowed(tx); err != nil || owns(tx, req.Proved) {
+		return resp, err
+	}
+	if err := cmp.Or(user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
+		return nil, err
+	}
+	if len(listed(tx)) == 0 {
+		setConfirmed(tx) // They can go on to add more.
+	}
+	add(tx, c, req.Replaces)
+	return resp, nil
+}
+
+// fits returns an error if the user cannot have a credential.
+func fits(tx *entity.Tx, c *pb.Credential) error {
+	switch all := listed(tx); {
+	case utf8.RuneCountInString(c.Label) > maxLabelChars || strings.ContainsFunc(c.Label, unicode.IsControl):
+		return entity.Errorf(entity.Invalid, "a label or a hint has at most %d characters, in one line", maxLabelChars)
+	case several(c.Way) && len(all) >= maxCredentials:
+		return entity.Errorf(entity.TooLarge, "you can have at most %d ways to sign in; remove one first", maxCredentials)
+	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }):
+		return entity.Errorf(entity.Conflict, "the recovery address must differ from the one with which you sign in; otherwise one mailbox would be both factors")
+	case c.Way == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
+		return entity.Errorf(entity.Conflict, "set a second password first")
+	}
+	return nil
+}
+
+// several reports whether a user can have more than one credential of a kind.
+func several(way pb.Credential_Way) bool {
+	return way == pb.Credential_PASSKEY || way == pb.Credential_PROVIDER
+}
+
+// add stores a credential, in the place of an earlier one of its kind.
+func add(tx *entity.Tx, c *pb.Credential, replaces string) {
+	own := user.Credentials.Edit(tx)
+	if !several(c.Way) {
+		unlist(tx, own, pb.FindCredential(own.Credentials, c.Way, ""))
+	}
+	own.LastId++
+	c = c.CloneVT()
+	c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli()
+	own.Credentials = append(own.Credentials, c)
+	if c.Way.Leads() {
+		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.HoldNameRequest{Name: c.Name, Replaces: replaces})
+	}
+	changed(tx, own, c.Way, pb.SecurityEntry_CREDENTIAL_ADDED)
+}
+
+// drop removes a credential, which may be nil.
+func drop(tx *entity.Tx, c *pb.Credential) {
+	if c == nil {
+		return
+	}
+	own := user.Credentials.Edit(tx)
+	unlist(tx, own, c)
+	if c.Way == pb.Credential_SECOND_PASSWORD {
+		unlist(tx, own, pb.FindCredential(own.Credentials, pb.Credential_RECOVERY_MAIL, ""))
+	}
+	changed(tx, own, c.Way, pb.SecurityEntry_CREDENTIAL_REMOVED)
+}
+
+// unlist takes a credential out of a list and frees its name. A wait that was about it ends.
+func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
+	if c == nil {
+		return
+	}
+	own.Credentials = slices.DeleteFunc(own.Credentials, func(other *pb.Credential) bool { return other.Id == c.Id })
+	if c.Way == pb.Credential_SECOND_PASSWORD || c.Way == pb.Credential_PHONE && own.NumberOnly {
+		own.ResetAt, own.NumberOnly = 0, false
+	}
+	if c.Way.Leads() {
+		account, _ := user.Accounts.Get(tx)
+		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ReleaseNameRequest{Name: c.Name, UserId: account.UserId})
+	}
+}
+
+func changed(tx *entity.Tx, own *pb.OwnCredentials, way pb.Credential_Way, what pb.SecurityEntry_What) {
+	user.Credentials.Put(tx, own)
+	if way != pb.Credential_OTHER_DEVICE {
+		user.Log(tx, &pb.SecurityEntry{What: what, Way: way})
+		tx.Emit(&pb.CredentialsChanged{})
+	}
+}
+
+func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentialResponse, error) {
+	if err := requireConfirmed(tx); err != nil {
+		return nil, err
+	}
+	before := canSignIn(tx)
+	for _, c := range listed(tx) {
+		if c.Id == req.Id {
+			drop(tx, c)
+		}
+	}
+	if before && !canSignIn(tx) && tx.Caller().Key() == "" {
+		return nil, entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
+	}
+	return &pb.RemoveCredentialResponse{}, nil
+}
+
+// canSignIn reports whether the user has a way in. A password needs a name that leads to it.
+func canSignIn(v entity.Viewer) bool {
+	profile, _ := user.Profiles.Get(v)
+	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool {
+		return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && profile.GetUsername() != ""
+	})
+}
+
+func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {
+	for _, c := range user.Credentials.Edit(tx).Credentials {
+		if c.Name == req.Name && c.Way.Leads() {
+			drop(tx, c)
+		}
+	}
+	return &pb.LoseCredentialResponse{}, nil
+}
+
+// erased frees the names of an erased person.
+func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+	for _, c := range user.Credentials.Edit(tx).Credentials {
+		if c.Way.Leads() {
+			user.Forgotten(tx, entity.Name(tx.Self().Tenant, c.Name))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package signin
+
+import (
+	"cmp"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var dormantAfter = entity.NewSpan("number_trusted_for", 30*day, entity.Setting[time.Duration]{Least: 7 * day, Most: 3660 * day,
+	About: "is how long after the last use of an account its phone number alone opens it on a new device. 30 d: then carriers may give the number to somebody else."})
+
+// usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.
+const usedFor = time.Hour
+
+// maxUsed bounds the proofs of a user in that time.
+const maxUsed = 100
+
+var used = entity.TableBy[pb.UsedProofKey]()
+
+func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
+	if user.RequireSelf(v) != nil {
+		return &pb.LookAtLoginResponse{}, nil // As for somebody who has never been here.
+	}
+	return &pb.LookAtLoginResponse{Credentials: user.Credentials.Edit(v).Credentials, Known: known.Has(v, thisDevice(v)), Dormant: dormant(v)}, nil
+}
+
+func dormant(v entity.Viewer) bool {
+	account, _ := user.Accounts.Get(v)
+	return account.GetCreatedAt() != 0 && v.Now().Sub(time.UnixMilli(account.UsedAt)) >= dormantAfter.Of(v)
+}
+
+// numberOnly reports whether nothing but a phone number speaks for the caller.
+func numberOnly(v entity.Viewer, first *pb.Proved) bool {
+	device, ok := known.Get(v, thisDevice(v))
+	return first.Credential.Way == pb.Credential_PHONE && (!ok || waits(v, device))
+}
+
+func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
+	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 {
+		return &pb.EnterResponse{IssuedAt: issue(tx, login)}, nil // The first reply was lost.
+	}
+	account, _ := user.Accounts.Get(tx)
+	created := req.Create && account.GetCreatedAt() == 0
+	if created {
+		if err := user.Claim(tx, tx.Caller().User); err != nil {
+			return nil, err
+		}
+		add(tx, req.First.Credential, "")
+	}
+	if !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
+		return nil, errSpent()
+	}
+	if more := missing(tx, req); more != nil {
+		return more, nil
+	}
+	if err := cmp.Or(spend(tx, req.First), second(tx, req.Second)); err != nil {
+		return nil, err
+	}
+	meet(tx, req)
+	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
+	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id}), Created: created}, nil
+}
+
+// missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
+// may be the new owner of a number learns nothing about the account.
+func missing(tx *entity.Tx, req *pb.EnterRequest) *pb.EnterResponse {
+	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
+	switch {
+	case req.Second != nil, req.First.Credential.Way == pb.Credential_PASSKEY, password == nil && !recycled:
+		return nil
+	case password == nil:
+		return &pb.EnterResponse{Dormant: true}
+	case recycled:
+		return &pb.EnterResponse{Dormant: true, SecondFactor: &pb.SecondFactor{}}
+	}
+	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
+		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
+		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
+	}}
+}
+
+// second uses a second factor, if there is one. A code for the recovery address removes the second
+// password.
+func second(tx *entity.Tx, p *pb.Proved) error {
+	switch {
+	case p == nil:
+		return nil
+	case p.Credential.Way == pb.Credential_MAIL && p.Credential.Name == user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetName():
+		drop(tx, user.Credential(tx, pb.Credential_SECOND_PASSWORD))
+	case (p.Credential.Way == pb.Credential_SECOND_PASSWORD || p.Credential.Way == pb.Credential_PASSKEY) && owns(tx, p):
+		stopReset(tx)
+	default:
+		return entity.Errorf(entity.Denied, "use your second password, a passkey, or a code for your recovery address")
+	}
+	return spend(tx, p)
+}
+
+// owns reports whether a proof is for a credential that the user has now.
+func owns(v entity.Viewer, p *pb.Proved) bool {
+	own, _ := user.Credentials.Get(v)
+	return p.Credential.Name != "" && pb.FindCredential(own.GetCredentials(), p.Credential.Way, p.Credential.Name) != nil
+}
+
+// spend uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
+func spend(tx *entity.Tx, p *pb.Proved) error {
+	lately := 0
+	for key, row := range used.Scan(tx, nil) {
+		if key.Number == p.Id {
+			return errSpent()
+		}
+		if within(tx, row.Until-usedFor.Milliseconds(), usedFor) {
+			lately++
+		}
+	}
+	if lately >= maxUsed {
+		return entity.Errorf(entity.Exhausted, "there were too many sign-ins to this account; try again in an hour")
+	}
+	used.Put(tx, pb.UsedProofKey{Number: p.Id}, &pb.UsedProof{Until: tx.Now().Add(usedFor).UnixMilli()})
+	own := user.Credentials.Edit(tx)
+	switch passkey := pb.FindCredential(own.Credentials, pb.Credential_PASSKEY, p.Credential.Name); {
+	case passkey == nil || passkey.Uses == 0 && p.Credential.Uses == 0:
+	case p.Credential.Uses <= passkey.Uses:
+		return entity.Errorf(entity.Denied, "this passkey seems to have been copied; sign in another way, and remove it")
+	default:
+		passkey.Uses = p.Credential.Uses
+		user.Credentials.Put(tx, own)
+	}
+	return nil
+}
+
+func errSpent() error {
+	return entity.Errorf(entity.Expired, "this does not work any more; begin again")
+}
+
+// rotate ends a device whose old token is used again: either the caller or whoever came first is a
+// thief. A token can be newer than the row after a backup was restored.
+func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
+	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
+	login := device.GetLogin()
+	if login == nil || login.Id != req.Login {
+		return nil, user.NotSignedIn()
+	}
+	repeated := req.Rotations+1 == login.Rotations && req.Request == login.Request
+	if req.Elsewhere || req.Rotations < login.Rotations && !repeated {
+		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: tx.Caller().Device}, pb.SecurityEntry_TOKEN_REUSED)
+		known.Delete(tx, thisDevice(tx))
+		return &pb.RotateResponse{}, nil
+	}
+	if !within(tx, device.ConnectedAt, user.ConnectedEvery) { // It stays known for as long as it is used.
+		remember(tx, known.Edit(tx, thisDevice(tx)))
+	}
+	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request})}, nil
+}
+
+// issue stores the login of the caller's device, and returns the time at which its access token is
+// issued. That is after all of its tokens that are dead, also if it was signed out just now.
+func issue(tx *entity.Tx, login *pb.Login) int64 {
+	key, now := pb.DeviceKey(thisDevice(tx)), tx.Now().Unix()
+	device := user.Devices.Edit(tx, key)
+	dead, _ := user.SignedOut.Get(tx)
+	if last := user.DeadThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
+		now, device.IssuedAt = last+1, last+1
+	}
+	device.Login, device.ConnectedAt = login, tx.Now().Truncate(user.ConnectedEvery).UnixMilli()
+	user.Devices.Put(tx, key, device)
+	return time.Unix(now, 0).UnixMilli()
+}

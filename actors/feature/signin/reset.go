@@ -1,0 +1,72 @@
+package signin
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var resetDelay = entity.NewSpan("second_password_reset", 7*day, entity.Setting[time.Duration]{Least: day, Most: 30 * day,
+	About: "is how long somebody waits who has lost their second password and its recovery address. Meanwhile any of their devices can stop it. 7 d, as in Telegram and Signal."})
+
+func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, error) {
+	switch {
+	case !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}):
+		return nil, errSpent()
+	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:
+		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
+	}
+	own := beginReset(tx, numberOnly(tx, req.First))
+	return &pb.AskResetResponse{ResetAt: own.ResetAt, NumberOnly: own.NumberOnly}, nil
+}
+
+func setReset(tx *entity.Tx, req *pb.SetResetRequest) (*pb.SetResetResponse, error) {
+	if err := requireTrusted(tx); err != nil {
+		return nil, err
+	}
+	if req.Wanted {
+		beginReset(tx, false)
+	} else {
+		stopReset(tx)
+	}
+	return &pb.SetResetResponse{}, nil
+}
+
+// beginReset begins the wait. One that has begun only begins again for somebody who proves more.
+func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
+	own := user.Credentials.Edit(tx)
+	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil || own.ResetAt != 0 && (numberOnly || !own.NumberOnly) {
+		return own
+	}
+	end := tx.Now().Add(resetDelay.Of(tx))
+	own.ResetAt, own.NumberOnly = end.UnixMilli(), numberOnly
+	tx.TellAt(nil, end, &pb.EndResetRequest{})
+	changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_ASKED)
+	return own
+}
+
+func stopReset(tx *entity.Tx) {
+	if own := user.Credentials.Edit(tx); own.ResetAt != 0 {
+		own.ResetAt, own.NumberOnly = 0, false
+		tx.CancelTold(nil, &pb.EndResetRequest{})
+		changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_STOPPED)
+	}
+}
+
+// endReset may run early, and after a clock was ahead the row may say a time that is far too late.
+func endReset(tx *entity.Tx, req *pb.EndResetRequest) (*pb.EndResetResponse, error) {
+	switch own := user.Credentials.Edit(tx); {
+	case own.ResetAt == 0:
+	case tx.Now().UnixMilli() < own.ResetAt:
+		own.ResetAt = min(own.ResetAt, tx.Now().Add(resetDelay.Of(tx)).UnixMilli())
+		user.Credentials.Put(tx, own)
+		tx.TellAt(nil, time.UnixMilli(own.ResetAt), req)
+	case own.NumberOnly:
+		drop(tx, user.Credential(tx, pb.Credential_PHONE))
+	default:
+		drop(tx, user.Credential(tx, pb.Credential_SECOND_PASSWORD))
+	}
+	return &pb.EndResetResponse{}, nil
+}

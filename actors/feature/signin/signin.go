@@ -1,0 +1,82 @@
+// Package signin decides who gets into an account. Package gateway/signin checks codes, passwords and
+// signatures, and tells the entities here what was proved.
+//
+// attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
+// to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
+// device may do afterwards, credentials.go changes the ways to sign in, and reset.go is the way back
+// without the second password.
+package signin
+
+import (
+	"math"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is signing in.
+var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
+	entity.Command(begin),
+	entity.Command(try),
+	entity.Command(withdraw),
+
+	entity.Query(holder),
+	entity.Command(hold),
+	entity.Command(release),
+
+	entity.Query(look),
+	entity.Command(enter),
+	entity.Command(rotate),
+
+	entity.Command(confirm),
+	entity.Command(recognize),
+	entity.After(signedOut),
+	entity.Before(deletes),
+
+	entity.Query(list),
+	entity.Command(keep),
+	entity.Command(remove),
+	entity.Command(lose),
+	entity.After(erased),
+
+	entity.Command(askReset),
+	entity.Command(setReset),
+	entity.Command(endReset),
+
+	entity.Query(log),
+}}
+
+const day = 24 * time.Hour
+
+// within reports whether a time in Unix milliseconds was less than a span ago. One in the future was
+// written by a clock that was ahead, and does not count.
+func within(v entity.Viewer, at int64, span time.Duration) bool {
+	ago := v.Now().Sub(time.UnixMilli(at))
+	return ago >= 0 && ago < span
+}
+
+// log never ends a page between entries of the same time, so the time is its cursor.
+func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	last, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	before := pb.SecurityEntryKey{Hour: math.MaxUint32}
+	if last != 0 {
+		before = pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(int64(last))), Number: last}
+	}
+	resp, bytes := &pb.SecurityLogResponse{}, 0
+	for key, e := range user.SecurityLog.ScanBefore(v, before) {
+		if bytes += e.SizeVT(); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
+			resp.Cursor = entity.Cursor(last)
+			break
+		}
+		last, resp.Entries = key.Number, append(resp.Entries, e)
+	}
+	return resp, nil
+}

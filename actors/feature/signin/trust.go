@@ -1,0 +1,200 @@
+package signin
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: 7 * day,
+	About: "is how long a new device cannot change how its user signs in, or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
+		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
+
+const (
+	// confirmedFor is how long after a proof a device can change credentials.
+	confirmedFor = 10 * time.Minute
+	// manyTries wrong codes or passwords, and manyDevices new ones in an hour, make a sign-in unusual.
+	manyTries, manyDevices = 3, 2
+	// maxFormer bounds the known devices that are not signed in.
+	maxFormer = 16
+)
+
+var known = entity.TableBy[pb.KnownDeviceKey]()
+
+func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
+	return pb.KnownDeviceKey{Device: v.Caller().Device}
+}
+
+func remember(tx *entity.Tx, device *pb.KnownDevice) {
+	device.UsedAt = tx.Now().UnixMilli()
+	known.Put(tx, thisDevice(tx), device)
+}
+
+// waits reports whether a device is not trusted yet.
+func waits(v entity.Viewer, device *pb.KnownDevice) bool {
+	return within(v, device.GetTrustedAt()-probation.Of(v).Milliseconds(), probation.Of(v))
+}
+
+// meet records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
+// except with two factors.
+func meet(tx *entity.Tx, req *pb.EnterRequest) {
+	way, device := req.First.Credential.Way, known.Edit(tx, thisDevice(tx))
+	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network}
+	if device.UsedAt == 0 && way != pb.Credential_OTHER_DEVICE {
+		entry.Doubts = doubts(tx, req)
+	}
+	user.Log(tx, entry)
+	if len(entry.Doubts) > 0 {
+		device.Unusual = entry
+	}
+	switch {
+	case req.Second != nil || way == pb.Credential_PASSKEY:
+		device.TrustedAt = 0
+	case len(entry.Doubts) > 1:
+		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
+	}
+	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
+		device.ConfirmedAt = tx.Now().UnixMilli()
+	}
+	device.Network = req.Network
+	forgetFormer(tx)
+	remember(tx, device)
+}
+
+// doubts returns what is unusual about a sign-in on a new device. The first one of an account is not.
+func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
+	first, usualNetwork, lately := !user.SignedOut.Has(tx), false, 0
+	for _, d := range known.Scan(tx, nil) {
+		first, usualNetwork = false, usualNetwork || d.Network == req.Network && !waits(tx, d)
+		if within(tx, d.Unusual.GetAt(), time.Hour) {
+			lately++
+		}
+	}
+	for doubt, applies := range []bool{
+		pb.SecurityEntry_NEW_DEVICE:         true,
+		pb.SecurityEntry_NEW_NETWORK:        !usualNetwork,
+		pb.SecurityEntry_AFTER_WRONG_TRIES:  req.First.WrongTries+req.Second.GetWrongTries() >= manyTries,
+		pb.SecurityEntry_AFTER_LONG_ABSENCE: dormant(tx),
+		pb.SecurityEntry_MANY_AT_ONCE:       lately >= manyDevices,
+	} {
+		if applies && !first {
+			all = append(all, pb.SecurityEntry_Doubt(doubt))
+		}
+	}
+	return all
+}
+
+// forgetFormer keeps the devices that are not signed in few. Those that nobody has recognized go first,
+// so that a stranger cannot push out the owner's.
+func forgetFormer(tx *entity.Tx) {
+	var former []pb.KnownDeviceKey
+	rank := map[pb.KnownDeviceKey]int64{}
+	for key, d := range known.Scan(tx, nil) {
+		if !user.Devices.Has(tx, pb.DeviceKey(key)) {
+			if former = append(former, key); d.Unusual == nil {
+				rank[key] = d.UsedAt
+			}
+		}
+	}
+	slices.SortStableFunc(former, func(a, b pb.KnownDeviceKey) int { return cmp.Compare(rank[a], rank[b]) })
+	for _, key := range former[:max(0, len(former)-maxFormer)] {
+		known.Delete(tx, key)
+	}
+}
+
+// requireTrusted returns an error if the caller's device has to wait after an unusual sign-in, or was
+// signed out while its request was on the way.
+func requireTrusted(v entity.Viewer) error {
+	if err := user.RequireSelf(v); err != nil || v.Caller().Key() != "" {
+		return err
+	}
+	if user.Credentials.Has(v) && !user.Devices.Has(v, pb.DeviceKey(thisDevice(v))) {
+		return user.NotSignedIn()
+	}
+	if device, _ := known.Get(v, thisDevice(v)); waits(v, device) {
+		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", time.UnixMilli(device.TrustedAt).UTC().Format("2006-01-02 15:04 UTC"))
+	}
+	return nil
+}
+
+// confirmed reports whether the caller has lately proved who they are, or has nothing to prove it with.
+func confirmed(v entity.Viewer) bool {
+	device, _ := known.Get(v, thisDevice(v))
+	return v.Caller().Key() != "" || len(listed(v)) == 0 || within(v, device.GetConfirmedAt(), confirmedFor)
+}
+
+func requireConfirmed(v entity.Viewer) error {
+	if err := requireTrusted(v); err != nil || confirmed(v) {
+		return err
+	}
+	return entity.Errorf(entity.Denied, "confirm first that it is you (Credentials.Confirm)")
+}
+
+func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginResponse, error) {
+	err := requireTrusted(tx)
+	switch {
+	case err != nil:
+	case user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil:
+		err = second(tx, req.Proved)
+	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
+		err = spend(tx, req.Proved)
+	default:
+		err = entity.Errorf(entity.Denied, "this does not belong to your account")
+	}
+	if err != nil {
+		return nil, err
+	}
+	setConfirmed(tx)
+	return &pb.ConfirmLoginResponse{}, nil
+}
+
+func setConfirmed(tx *entity.Tx) {
+	if device := known.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
+		device.ConfirmedAt = tx.Now().UnixMilli()
+		remember(tx, device)
+	}
+}
+
+// judges reports whether the caller is asked about the unusual sign-in of a device. A stranger with two
+// devices must not end the warning about each of them with the other.
+func judges(v entity.Viewer, device *pb.KnownDevice) bool {
+	mine, _ := known.Get(v, thisDevice(v))
+	return device.Unusual != nil && mine.GetUnusual().GetAt() < device.Unusual.At && !waits(v, mine)
+}
+
+func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDeviceResponse, error) {
+	if err := requireTrusted(tx); err != nil {
+		return nil, err
+	}
+	if !entity.ValidDevice(req.DeviceId) {
+		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
+	}
+	key := pb.KnownDeviceKey{Device: req.DeviceId}
+	if device := known.Edit(tx, key); judges(tx, device) {
+		device.Unusual, device.TrustedAt = nil, 0
+		known.Put(tx, key, device)
+		tx.Emit(&pb.CredentialsChanged{})
+	}
+	return &pb.RecognizeDeviceResponse{}, nil
+}
+
+// signedOut withdraws the approval of a link, which that device may have given. A device that a trusted
+// one has signed out may be stolen, so it is a stranger again.
+func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+	drop(tx, user.Credential(tx, pb.Credential_OTHER_DEVICE))
+	if out.Replaced || requireTrusted(tx) != nil {
+		return nil
+	}
+	for key := range known.Scan(tx, nil) {
+		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
+			known.Delete(tx, key)
+		}
+	}
+	return nil
+}
+
+func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireTrusted(tx) }

@@ -1,0 +1,69 @@
+package sim
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// These people sign in, and take each other's addresses. They do nothing else.
+var (
+	signers   = []string{"gil", "hal", "ivy"}
+	addresses = []string{"+first", "+second"}
+)
+
+func (d *driver) signer(user string) entity.Caller {
+	t, _ := d.w.core.Tenant("east")
+	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}
+}
+
+func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {
+	c, refused := d.w.reg.OwnCall(who, req)
+	if refused != nil {
+		panic("sim: " + refused.Msg)
+	}
+	return c
+}
+
+// signIn plans what the gateway calls when somebody signs in and changes their credentials. A power cut
+// may end it anywhere.
+func (d *driver) signIn() {
+	who, name := d.signer(d.pick(signers...)), d.pick(addresses...)
+	proved := func(way pb.Credential_Way, name string) *pb.Proved {
+		return &pb.Proved{Id: d.w.rng.Uint64(), Credential: &pb.Credential{Way: way, Name: name}}
+	}
+	first := proved(pb.Credential_PASSKEY, "passkey")
+	more := []proto.Message{
+		&pb.BeginAttemptRequest{Name: name, Id: 1},
+		&pb.TryCodeRequest{Name: name, Id: 1, Right: d.one(2)},
+		&pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true},
+		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
+		&pb.RotateRequest{Login: first.Id},
+		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
+		&pb.SetResetRequest{Wanted: true},
+	}
+	d.planned = append(d.planned,
+		d.own(who, &pb.EnterRequest{First: first, Create: true}),
+		d.own(who, &pb.KeepCredentialRequest{Proved: proved(pb.Credential_MAIL, name), Replaces: d.pick(signers...)}))
+	for _, req := range more {
+		if d.one(3) {
+			d.planned = append(d.planned, d.own(who, req))
+		}
+	}
+}
+
+// compareNames checks at the end that an address leads to whoever has it, so that no two have the same.
+func (d *driver) compareNames() {
+	ask := func(user string, req proto.Message) proto.Message {
+		c := d.own(d.signer(user), req)
+		return d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply
+	}
+	for _, user := range signers {
+		if c := pb.FindCredential(ask(user, &pb.LookAtLoginRequest{}).(*pb.LookAtLoginResponse).Credentials, pb.Credential_MAIL, ""); c != nil {
+			if holder := ask(user, &pb.NameHolderRequest{Name: c.Name}).(*pb.NameHolderResponse); holder.UserId != user || holder.Reserved {
+				d.w.fail("%s has the address %s, which leads to %v", user, c.Name, holder)
+			}
+		}
+	}
+}

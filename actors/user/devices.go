@@ -1,0 +1,72 @@
+package user
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The tables of devices and of their tokens that are dead. The feature devices describes them.
+var (
+	Devices   = entity.TableBy[pb.DeviceKey]()
+	SignedOut = entity.OneRow[pb.SignedOut]()
+)
+
+const (
+	// maxSignedOut is the maximum number of signed-out devices that are stored one by one.
+	// It is 64 because many apps create a new device id with each login, and sign it out
+	// with each logout.
+	maxSignedOut = 64
+
+	// ConnectedEvery is the precision of the time at which a device last connected. A
+	// higher precision would cost a write for every reconnection, and nobody needs it to
+	// recognise their own phone.
+	ConnectedEvery = time.Hour
+)
+
+// SignOut signs out the device that an event names, and reports whether it was signed in. The gateway
+// receives the event, and closes the connections of the device.
+func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) bool {
+	key := pb.DeviceKey{Device: out.DeviceId}
+	device, ok := Devices.Get(tx, key)
+	if !ok {
+		return false
+	}
+	Devices.Delete(tx, key)
+	dead := SignedOut.Edit(tx)
+	SetDeadThrough(dead, out.DeviceId, max(tx.Now().Unix(), device.IssuedAt, DeadThrough(dead, out.DeviceId)))
+	SignedOut.Put(tx, dead)
+	Log(tx, &pb.SecurityEntry{What: why, Detail: cmp.Or(entity.DeviceName(device.Model, device.Os), out.DeviceId)})
+	tx.Emit(out)
+	return true
+}
+
+// DeadThrough returns the second up to which the tokens of a device are dead, or 0 if none is.
+func DeadThrough(dead *pb.SignedOut, id string) int64 {
+	for _, d := range dead.GetDevices() {
+		if d.DeviceId == id {
+			return d.Through
+		}
+	}
+	return dead.GetOthersThrough()
+}
+
+// SetDeadThrough stores the second up to which the tokens of a device are dead. If there are too
+// many devices, it removes the oldest entry and applies its second to all devices without
+// an entry.
+func SetDeadThrough(dead *pb.SignedOut, id string, second int64) {
+	dead.Devices = slices.DeleteFunc(dead.Devices, func(d *pb.SignedOut_Device) bool { return d.DeviceId == id })
+	dead.Devices = append(dead.Devices, &pb.SignedOut_Device{DeviceId: id, Through: second})
+	if len(dead.Devices) > maxSignedOut {
+		dead.OthersThrough = max(dead.OthersThrough, dead.Devices[0].Through)
+		dead.Devices = dead.Devices[1:]
+	}
+}
+
+// NotSignedIn is the error for a device that was signed out.
+func NotSignedIn() error {
+	return entity.Errorf(entity.Unauthorized, "this device was signed out; sign in on it again")
+}

@@ -1,0 +1,43 @@
+package user
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Credentials has how the user signs in; the feature signin writes it. Log writes SecurityLog.
+var (
+	Credentials = entity.OneRow[pb.OwnCredentials]()
+	SecurityLog = entity.TableBy[pb.SecurityEntryKey]()
+)
+
+const day = 24 * time.Hour
+
+// This key is used by the table SecurityLog, whose rows go up to eight hours later.
+var _ = entity.NewSpan("security_log_life", 180*day, entity.Setting[time.Duration]{Least: 30 * day, Most: 1094 * day,
+	In: map[string]time.Duration{"baba": 89 * day},
+	Promised: map[string][2]time.Duration{
+		"kaliu": {180 * day, 1094 * day}, "baba": {30 * day, 89 * day}, "chatters": {30 * day, 364 * day},
+	},
+	About: "is how long people can see their sign-ins, their earlier usernames, and what server keys have done in their name. 180 d; baba promises less than 90 d."})
+
+// Log adds an entry to the user's security log, unless it has the same one. Without a time, it
+// has happened now.
+func Log(tx *entity.Tx, e *pb.SecurityEntry) {
+	e.At, e.ServerKey = cmp.Or(e.At, tx.Now().UnixMilli()), tx.Caller().Key()
+	apart := crc32.ChecksumIEEE(fmt.Append(nil, e.What, e.Way, e.Detail, " ", e.ServerKey))
+	if key := (pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At), Small: apart}); !SecurityLog.Has(tx, key) {
+		SecurityLog.Put(tx, key, e)
+	}
+}
+
+// Credential returns the user's first credential of a kind, or nil.
+func Credential(v entity.Viewer, way pb.Credential_Way) *pb.Credential {
+	own, _ := Credentials.Get(v)
+	return pb.FindCredential(own.GetCredentials(), way, "")
+}

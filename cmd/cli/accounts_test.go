@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"kith/gateway/signin"
+)
+
+const installation = `"installation":{"secret":"twenty-two or more characters"}`
+
+func TestTheCookieIsHiddenAndUselessAlone(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.url=https://chat.example")
+	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"cookie":true,"proof":{"name":"gardener","answer":"correct horse"}}`
+	in := s.request(t, "SignIn.Finish", signUp).want(t, 200, "created")
+	c := in.Cookies()[0]
+	if !c.HttpOnly || !c.Secure || c.SameSite != http.SameSiteLaxMode || strings.Contains(in.text, "refresh_token") {
+		t.Errorf("the cookie is %s, and the reply %s", c, in.text)
+	}
+	refresh := `{` + installation + `,"request_id":"2","user_id":"` + in.field("user_id") + `"}`
+	s.request(t, "SignIn.Refresh", strings.Replace(refresh, "twenty", "thirty", 1), "Cookie", c.Name+"="+c.Value).want(t, 401, "")
+	token := s.request(t, "SignIn.Refresh", refresh, "Cookie", c.Name+"="+c.Value).want(t, 200, "").field("access_token")
+	who, _, refused := s.keys.Verify(token)
+	if refused != nil {
+		t.Fatal(refused)
+	}
+	for range 3 { // Also within one second, the new token works and the old one does not.
+		s.request(t, "Devices.SignOut", `{"device_id":"`+who.Device+`"}`, bearer(token)...).want(t, 200, "")
+		next := s.request(t, "SignIn.Finish", signUp).want(t, 200, "").field("access_token")
+		s.request(t, "Devices.List", `{}`, bearer(token)...).want(t, 401, "")
+		token = next
+	}
+}
+
+func TestOnlyAPrivateDevelopmentServerShowsCodes(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+	s.request(t, "SignIn.SendCode", `{`+installation+`,"to":"ann@example.org"}`).want(t, 404, "no codes by mail")
+	resp, err := http.Get(s.httpURL() + signin.MailboxPath)
+	must(t, err)
+	if must(t, resp.Body.Close()); resp.StatusCode != http.StatusNotFound {
+		t.Errorf("kith serve answers %d at the page of codes", resp.StatusCode)
+	}
+	public, proxied := Default(), Default()
+	public.Listen.WS, proxied.TrustedProxies = ":443", []string{"127.0.0.1"}
+	if public.mailbox(os.Stdout) != nil || proxied.mailbox(os.Stdout) != nil || Default().mailbox(&bytes.Buffer{}).Terminal != nil {
+		t.Error("codes are shown to others, or written to a log")
+	}
+}
+
+func TestNobodySignsInToATenantWithItsOwnAccounts(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.request(t, "SignIn.Ways", `{}`).want(t, 200, "{}")
+	s.request(t, "SignIn.UseLink", `{`+installation+`}`).want(t, 404, "accounts")
+}
+
+func TestMistakesInTheSettingsOfSignInAreNamed(t *testing.T) {
+	for _, setting := range []string{
+		"accounts=mine", "sign_in.url=chat.example/x", "sign_in.mail.server=smtp.example", "sign_in.phone.url=http://sms.example",
+		"sign_in.phone.countries=44", "sign_in.providers.corp.issuer=http://id.example", "sign_in.providers.corp.isuer=x",
+	} {
+		key, _, _ := strings.Cut("tenants.demo."+setting, "=")
+		if _, err := Load(ConfigFlags{Set: []string{"tenants.demo." + setting}}, nil); err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("%s: %v", setting, err)
+		}
+	}
+}

@@ -1,0 +1,169 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/auth"
+	"kith/gateway/httpapi"
+	"kith/gateway/limit"
+)
+
+// KeyCmd manages server keys.
+type KeyCmd struct {
+	Create KeyCreateCmd `cmd:"" help:"Create a key on a running server, and print it once."`
+	List   KeyListCmd   `cmd:"" help:"List the keys that work, without their secrets."`
+	Revoke KeyRevokeCmd `cmd:"" help:"End a key, now or after a while."`
+}
+
+// Help is what `kith key --help` says below its first line.
+func (KeyCmd) Help() string {
+	return `Examples:
+
+  KEY=$(kith key create shop --scope users,system)
+  curl -H "Authorization: Bearer $KEY" --json '{"user_id":"dan"}' http://127.0.0.1:8000/v1/Users.Create
+  curl -H "Authorization: Bearer $KEY" -H "Kith-User: dan" --json '{"first_name":"Dan"}' http://127.0.0.1:8000/v1/Profiles.Change
+  kith key revoke shop --after 24h
+
+Scopes:
+
+  read      read what any user can read
+  write     do what any user can do, except what users allows
+  users     create, rename, sign out and delete users; their credentials and tokens
+  system    send messages as the system
+  moderate  delete messages, remove members, suspend and mark people
+
+GET /v1/ says which scope each method needs. People see in their security log what a key has done in their name.`
+}
+
+// KeyFlags are the flags of all three.
+type KeyFlags struct {
+	AdminFlags
+
+	Tenant string `placeholder:"NAME" help:"Tenant of the key. Default: the only one of the server."`
+	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
+}
+
+// KeyCreateCmd creates a key.
+type KeyCreateCmd struct {
+	KeyFlags
+
+	Name  string   `arg:"" help:"What the key is for. People see this name."`
+	Scope []string `required:"" placeholder:"SCOPE" help:"What it may do: read, write, users, system, moderate."`
+	From  []string `placeholder:"NETWORK" help:"Addresses and networks from which it works. Default: all."`
+	TTL   string   `name:"ttl" help:"How long it works, for example 90d. Default: until it is revoked."`
+}
+
+// Run prints the key.
+func (c *KeyCreateCmd) Run() error {
+	return c.run(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
+}
+
+// KeyListCmd lists keys.
+type KeyListCmd struct{ KeyFlags }
+
+// Run lists them.
+func (c *KeyListCmd) Run() error { return c.run(os.Stdout, httpapi.KeysRequest{}, "") }
+
+// KeyRevokeCmd revokes a key.
+type KeyRevokeCmd struct {
+	KeyFlags
+
+	Name  string `arg:"" help:"Name of the key."`
+	After string `help:"How long it still works, for example 24h, while the app changes to a new one. Default: not at all."`
+}
+
+// Run revokes it, and lists the others.
+func (c *KeyRevokeCmd) Run() error {
+	return c.run(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
+}
+
+func (f *KeyFlags) run(out io.Writer, req httpapi.KeysRequest, span string) error {
+	life, ok := toDuration(span)
+	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
+		return usage(span + " is not a time such as 30m, 24h or 90d")
+	}
+	req.Tenant, req.Seconds = f.Tenant, uint32(life.Seconds())
+	var all httpapi.Keys
+	switch err := f.ask(context.Background(), http.MethodPost, "/admin/keys", req, &all); {
+	case err != nil:
+		return err
+	case f.JSON:
+		return printJSON(out, all)
+	case all.Key != "":
+		_, err := fmt.Fprintln(out, all.Key)
+		return err
+	}
+	return printTable(out, all.Keys, "there are no server keys", "NAME\tSCOPES\tFROM\tCREATED\tUNTIL", func(k httpapi.Key) []string {
+		return []string{k.Name, strings.Join(k.Scopes, ","), cmp.Or(strings.Join(k.From, ","), "anywhere"), localTime(k.Created, ""), localTime(k.Until, "-")}
+	})
+}
+
+// Keys implements httpapi.Admin.
+func (o operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
+	name, err := o.config.tenantNamed(req.Tenant)
+	if err != nil {
+		return all, entity.Errorf(entity.Invalid, "%s", err)
+	}
+	tenant, _ := o.host.Tenant(name)
+	keys, server := entity.Keys(tenant), entity.Caller{Tenant: tenant}
+	if req.Create != "" {
+		var key *pb.ServerKey
+		if key, err = o.describeKey(req); err == nil {
+			all.Key, key.Hash = auth.NewServerKey(name)
+			_, err = o.callOn(keys, server, "Keys.Create", &pb.CreateKeyRequest{Key: key})
+		}
+	} else if req.Revoke != "" {
+		_, err = o.callOn(keys, server, "Keys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
+	}
+	if err != nil {
+		return httpapi.Keys{}, err
+	}
+	list, err := o.callOn(keys, server, "Keys.List", &pb.ListKeysRequest{})
+	if err != nil {
+		return httpapi.Keys{}, err
+	}
+	all.Keys = []httpapi.Key{}
+	for _, k := range list.(*pb.ListKeysResponse).Keys {
+		all.Keys = append(all.Keys, shownKey(k))
+	}
+	return all, nil
+}
+
+func (o operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
+	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
+	if _, err := limit.ParseProxies(req.From); err != nil {
+		return nil, entity.Errorf(entity.Invalid, "%s", err)
+	}
+	for _, name := range req.Scopes {
+		scope := pb.Op_Scope(pb.Op_Scope_value[strings.ToUpper(name)])
+		if scope == pb.Op_SCOPE_UNSPECIFIED {
+			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, system or moderate", name)
+		}
+		key.Scopes = append(key.Scopes, scope)
+	}
+	if req.Seconds != 0 {
+		key.Until = o.host.Now().Add(time.Duration(req.Seconds) * time.Second).UnixMilli()
+	}
+	return key, nil
+}
+
+func shownKey(k *pb.ServerKey) httpapi.Key {
+	shown := httpapi.Key{Name: k.Name, From: k.Networks, Created: time.UnixMilli(k.CreatedAt).UTC()}
+	if k.Until != 0 {
+		shown.Until = time.UnixMilli(k.Until).UTC()
+	}
+	for _, scope := range k.Scopes {
+		shown.Scopes = append(shown.Scopes, httpapi.ScopeName(scope))
+	}
+	return shown
+}

@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"net/http"
+	"net/netip"
+	"net/url"
+
+	"github.com/valyala/fasthttp"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/gateway/limit"
+)
+
+// A Desk answers the methods that have the option `gateway`. It may wait.
+type Desk interface {
+	Answer(v *Visit, req proto.Message) (proto.Message, error)
+}
+
+// A Visit is what a Desk knows about a request, apart from its body.
+type Visit struct {
+	Caller    entity.Caller // zero if the method needs no token
+	From      netip.Addr
+	Host      string // under which the client knows the server
+	Cookie    func(name string) string
+	SetCookie *http.Cookie // for the response, also if it is an error
+}
+
+// visit passes a request to the Desk.
+func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
+	if err := x.route.method.Admits(x.caller); err != nil {
+		return nil, refusal(err)
+	}
+	v := &Visit{Caller: x.caller, From: d.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
+	reply, err := d.desk.Answer(v, req)
+	if v.SetCookie != nil {
+		x.ctx.Response.Header.Set(fasthttp.HeaderSetCookie, v.SetCookie.String())
+	}
+	if err == nil {
+		return reply, nil
+	}
+	refused := entity.Public(err)
+	if refused.Code == entity.Internal {
+		d.log.Error("the gateway could not answer", "method", x.route.name, "error", err)
+	}
+	return nil, refusal(refused)
+}
+
+// ShowHere serves a text to browsers on this machine, and makes them ask again every few seconds. A site
+// whose name leads to this machine does not get it. Call it before Serve.
+func (d *Door) ShowHere(path string, text func() string) {
+	d.addRoute(path, "page", func(x *exchange) *problem {
+		if !limit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
+			return refuse(entity.Denied, "this page is only for the machine on which the server runs")
+		}
+		x.ctx.Response.Header.Set("Refresh", "3")
+		x.ctx.SetContentType("text/plain; charset=utf-8")
+		x.ctx.SetBodyString(text())
+		return nil
+	}, fasthttp.MethodGet)
+}
+
+func (x *exchange) host() string { return (&url.URL{Host: string(x.ctx.Host())}).Hostname() }

@@ -1,0 +1,50 @@
+package limit
+
+import "time"
+
+// A Rate allows one use in each period, and some of them at once.
+type Rate struct {
+	Each  time.Duration // 0: there is no limit
+	Burst int
+}
+
+// Per returns the rate of n uses in a time, all of which may come at once. 0: there is no limit.
+func Per(n int, in time.Duration) Rate {
+	if n == 0 {
+		return Rate{}
+	}
+	return Rate{in / time.Duration(n), n}
+}
+
+// room returns how long a bucket takes to fill, except for one token.
+func (r Rate) room() time.Duration { return r.Each * time.Duration(max(1, r.Burst)-1) }
+
+// Buckets has a token bucket for each key. It only stores the time at which a bucket is full again. It
+// is safe for concurrent use.
+type Buckets[K comparable] struct{ full *Recent[K, time.Time] }
+
+// NewBuckets returns buckets that are all full.
+func NewBuckets[K comparable]() Buckets[K] { return Buckets[K]{NewRecent[K, time.Time](maxBuckets)} }
+
+// Take takes one token. If the bucket is empty, it returns how long it takes until there is a token;
+// otherwise it returns zero.
+func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
+	if r.Each == 0 {
+		return 0
+	}
+	b.full.Update(key, func(full time.Time) time.Time {
+		if full.Before(now) {
+			full = now
+		}
+		if wait = max(0, full.Sub(now)-r.room()); wait > 0 {
+			return full
+		}
+		return full.Add(r.Each)
+	})
+	return wait
+}
+
+// Return puts a token back.
+func (b Buckets[K]) Return(key K, r Rate) {
+	b.full.Update(key, func(full time.Time) time.Time { return full.Add(-r.Each) })
+}

@@ -1,0 +1,207 @@
+package signin
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.SetPasswordRequest{Password: password})
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annNumber)})
+	open := ann.code(annMail)
+	must(t, w.server.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
+		for _, secret := range []string{open.Answer, annMail, annNumber[1:], password, ann.tokens.RefreshToken, ann.is.Secret} {
+			if bytes.Contains(slices.Concat(key, val), []byte(secret)) {
+				t.Errorf("the row %x has %s", key, secret)
+			}
+		}
+		return true
+	}))
+	w.tenant.Key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // A backup has all but the key.
+	w.Set(w.tenant)
+	ann.refused(with(open), entity.Invalid)
+	ann.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
+	w.app().signIn(annMail).inside(ann, true)
+}
+
+func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.signOut(ann)
+	w.pass(day)
+	for i := range 5 {
+		eve := w.stranger(i)
+		p := eve.code(annMail)
+		var all sync.WaitGroup
+		var checked atomic.Int32
+		for range 20 {
+			all.Go(func() {
+				if _, err := eve.try(with(wrong(p))); entity.Public(err).Code == entity.Denied {
+					checked.Add(1)
+				}
+			})
+		}
+		if all.Wait(); checked.Load() != 5 {
+			t.Errorf("%d of 20 guesses at once were checked, want 5", checked.Load())
+		}
+		eve.refused(with(p), entity.Expired)
+	}
+	w.stranger(5).refused(&pb.SendCodeRequest{To: " ANN@Example.org"}, entity.Exhausted)
+	ann.signIn(annMail).list()
+	w.pass(day)
+	w.app().signIn(annMail).inside(ann, true)
+}
+
+func TestAFloodEndsBeforeAnyEntity(t *testing.T) {
+	for key, next := range map[string]func(w *world, i int) (*app, string){
+		"codes_per_address":   func(w *world, i int) (*app, string) { return w.app(), fmt.Sprint(i, annMail) },
+		"mail_codes_per_day":  func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint(i, annMail) },
+		"codes_per_prefix":    func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint("+88216000000", i) },
+		"phone_codes_per_day": func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint("+4", i, "000000000") },
+	} {
+		t.Run(key, func(t *testing.T) {
+			w := newWorld(t, key, 3)
+			for i := range 3 {
+				eve, to := next(w, i)
+				eve.code(to)
+			}
+			eve, to := next(w, 3)
+			w.calls = nil
+			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); w.calls != nil {
+				t.Errorf("it has called %v", w.calls)
+			}
+		})
+	}
+}
+
+func TestCodesThatPeopleUseDoNotCloseTheirRange(t *testing.T) {
+	w := newWorld(t, "codes_per_prefix", 1)
+	for i := range 3 {
+		w.app().signIn(fmt.Sprint(annNumber, i))
+	}
+}
+
+func TestWhoeverAsksWhoHasAnAccountGetsOneAnswer(t *testing.T) {
+	w := newWorld(t)
+	w.app().signIn(annMail).do(&pb.SetPasswordRequest{Password: password})
+	w.pass(day)
+	ask := func(eve *app, to string) (found []any) {
+		w.calls = nil
+		sent := eve.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
+		found = append(found, len(sent.Challenge), sent.AgainIn, eve.refused(with(&pb.Proof{Challenge: sent.Challenge}), entity.Denied))
+		for range 10 {
+			found = append(found, eve.refused(with(&pb.Proof{Name: to, Answer: "guess"}), entity.Denied))
+		}
+		return append(found, eve.refused(with(&pb.Proof{Name: to, Answer: password}), entity.Exhausted), w.calls)
+	}
+	if got, want := ask(w.stranger(1), annMail), ask(w.stranger(2), "amy@example.org"); !reflect.DeepEqual(got, want) {
+		t.Errorf("with an account: %v\nwithout: %v", got, want)
+	}
+}
+
+func TestWhoeverNamesAnAddressFirstHasNothing(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	eve := w.stranger(1).signIn("eve@example.org")
+	eve.refused(&pb.AddCredentialRequest{Proof: wrong(eve.code(annMail))}, entity.Denied)
+	eve.refused(&pb.AddCredentialRequest{Verified: annMail}, entity.Denied)
+	eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Name: annMail, Answer: password}, SignUp: true, RequestId: "1"}, entity.Conflict)
+	w.app().signIn(annMail).inside(eve, false)
+}
+
+func TestARecycledNumberOpensNoAccountThatWasIdle(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annNumber)
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
+	w.pass(30 * day)
+	eve := w.stranger(1)
+	req := with(eve.code(annNumber))
+	if resp := eve.finish(req); !proto.Equal(resp, &pb.FinishSignInResponse{Dormant: true}) {
+		t.Fatalf("the new owner gets %v", resp)
+	}
+	req.SignUp = true
+	eve.finish(req)
+	eve.inside(ann, false)
+	w.app().signIn(annNumber).inside(eve, true)
+	if left := w.app().signIn(annMail).list().Credentials; len(left) != 1 {
+		t.Errorf("the old account has %v, want only its address", left)
+	}
+}
+
+func TestTheOwnDeviceOpensAnIdleAccountWithItsNumber(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annNumber)
+	before := *ann
+	w.pass(60 * day)
+	ann.signIn(annNumber).inside(&before, true)
+}
+
+func TestARecycledNumberNeverGetsPastASecondFactor(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app().signIn(annNumber), w.stranger(1).signIn("eve@example.org")
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	p := eve.code(annNumber)
+	eve.refused(&pb.AddCredentialRequest{Proof: p}, entity.Conflict)
+	req := eve.second(p, p)
+	eve.refused(req, entity.Denied)
+	eve.do(&pb.ResetSignInRequest{Ticket: req.Ticket})
+	w.pass(7 * day)
+	eve.signIn(annNumber).inside(ann, false)
+	eve.list() // She has an account of her own.
+}
+
+func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
+	w := newWorld(t)
+	refresh := func(id, token string) *pb.RefreshRequest {
+		return &pb.RefreshRequest{RequestId: id, RefreshToken: token}
+	}
+	for _, wholeDevice := range []bool{true, false} {
+		ann, eve := w.app().signIn(annMail), w.stranger(1)
+		stolen := ann.tokens.RefreshToken
+		ann.tokens = ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens
+		if again := ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens; again.RefreshToken != ann.tokens.RefreshToken || again.RefreshToken == stolen {
+			t.Error("a repeated request does not get the same successor")
+		}
+		if wholeDevice {
+			eve.is = ann.is
+		} else {
+			stolen = ann.tokens.RefreshToken
+		}
+		eve.refused(refresh("2", stolen), entity.Unauthorized)
+		w.pass(time.Minute)
+		ann.refused(refresh("3", ann.tokens.RefreshToken), entity.Unauthorized)
+		ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+		ann.signIn(annMail)
+		eve.refused(refresh("4", stolen), entity.Unauthorized)
+		ann.list() // The old token does not end the next sign-in.
+	}
+}
+
+func TestWhoeverReadsOneCodeCannotTakeTheAccountOver(t *testing.T) {
+	w := newWorld(t)
+	ann, eve, other := w.app().signIn(annMail), w.stranger(1).signIn(annMail), w.stranger(1).signIn(annMail)
+	eve.signOut(ann)
+	eve.signOut(eve)
+	eve.signIn(annMail)
+	for _, thief := range []*app{eve, other} {
+		thief.refused(&pb.SetPasswordRequest{Password: password, Second: true}, entity.Denied)
+		thief.refused(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device}, entity.Denied)
+	}
+	if warned := ann.signIn(annMail).list().Unusual; len(warned) != 2 {
+		t.Errorf("the owner is warned of %v, want two devices", warned)
+	}
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+}

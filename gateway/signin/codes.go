@@ -1,0 +1,133 @@
+package signin
+
+import (
+	"crypto/hmac"
+	"encoding/binary"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The ways in which a code travels.
+const (
+	byMail = "mail"
+	bySMS  = "sms"
+	byCall = "call"
+)
+
+const (
+	// maxAddressBytes is the longest mail address that SMTP carries.
+	maxAddressBytes = 254
+	// prefixBytes is the plus and the digits that say which range a number is in.
+	prefixBytes = 7
+)
+
+// mailAddress has only ASCII and no quotes, comments or routes. Then the address that gets the code is
+// the one whose hash is stored, whatever a mail server makes of the rest.
+var mailAddress = regexp.MustCompile(`^[\w'+=-]+(\.[\w'+=-]+)*@[a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)+$`)
+
+var separators = strings.NewReplacer("(0)", "", " ", "", "-", "", "(", "", ")", "", ".", "")
+
+// address returns a mail address or a phone number in its one spelling, and the credential for it.
+func (v *visit) address(text string) (string, *pb.Credential, error) {
+	text = strings.Trim(text, " ")
+	if len(text) > maxAddressBytes {
+		return "", nil, entity.Errorf(entity.TooLarge, "an address has at most %d characters", maxAddressBytes)
+	}
+	if mailAddress.MatchString(text) {
+		to := strings.ToLower(text)
+		label := fmt.Sprintf("%.1s…%.40s", to, to[strings.IndexByte(to, '@'):])
+		return to, &pb.Credential{Way: pb.Credential_MAIL, Name: v.sealed("mail address", to), Label: label}, nil
+	}
+	to := separators.Replace(text)
+	digits, ok := entity.ParsePhoneNumber(to)
+	if !ok {
+		return "", nil, entity.Errorf(entity.Invalid, "enter a mail address, or a phone number that begins with + and the country")
+	}
+	return to, &pb.Credential{Way: pb.Credential_PHONE, Name: v.Secret.SealedNumber(v.Number, digits), Label: to[:3] + "…" + to[len(to)-2:]}, nil
+}
+
+// sends reports whether codes can travel in a way.
+func (v *visit) sends(by string) bool {
+	if by == byMail {
+		return v.Mail.Server != "" || v.Mailbox != nil
+	}
+	return (v.Phone.URL != "" || v.Mailbox != nil) && (by == bySMS || v.Phone.CallsFrom != "")
+}
+
+func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) {
+	to, c, err := v.address(req.To)
+	if err != nil {
+		return nil, err
+	}
+	t, l := v.ticket(pb.Ticket_CODE, challenge(c)), letter{To: to, By: byMail}
+	costs := []budget{v.total(mailedCodes, "mails")}
+	resp := &pb.SendCodeResponse{ExpiresIn: uint32(lives[t.Use] / time.Second)}
+	if c.Way == pb.Credential_PHONE {
+		t.Notes, costs = []string{to[:prefixBytes]}, []budget{v.prefix(to[:prefixBytes]), v.total(paidCodes, "SMS and calls")}
+		if l.By = bySMS; req.Call {
+			l.By, resp.Caller = byCall, v.Phone.CallsFrom
+		}
+		if all := v.Phone.Countries; len(all) > 0 && !slices.ContainsFunc(all, func(country string) bool { return strings.HasPrefix(to, country) }) {
+			return nil, entity.Errorf(entity.Denied, "this server sends no codes to that country")
+		}
+	}
+	if !v.sends(l.By) {
+		return nil, entity.Errorf(entity.Unsupported, "this server sends no codes by %s", l.By)
+	}
+	if err := v.spend(append(costs, v.newcomers())...); err != nil {
+		return nil, err
+	}
+	account, err := v.lookUp(c)
+	if err == nil {
+		resp.AgainIn, err = v.begin(c.Name, t.Proves, account)
+	}
+	if err != nil {
+		v.refund(costs...)
+		return nil, err
+	}
+	l.Code, resp.Challenge = v.code(t), v.tickets.close(t)
+	if err := v.deliver(l, req.Language); err != nil {
+		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
+		return nil, err
+	}
+	return resp, nil
+}
+
+// code returns the code of a challenge: a keyed hash of its name, its id, its device and its time.
+func (v *visit) code(t *pb.Ticket) string {
+	return fmt.Sprintf("%06d", binary.BigEndian.Uint64(v.tickets.derive("code", t))%1_000_000)
+}
+
+// checkCode says whether a code is right only after the guess was counted durably.
+func (v *visit) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
+	right := hmac.Equal([]byte(separators.Replace(answer)), []byte(v.code(t)))
+	tried, err := call[*pb.TryCodeResponse](v, v.as(""), &pb.TryCodeRequest{Name: t.Proves.Credential.Name, Id: t.Proves.Id, Right: right})
+	switch {
+	case err != nil:
+		return nil, err
+	case !right:
+		return nil, entity.Errorf(entity.Denied, "this code is not right")
+	case tried.First && len(t.Notes) > 0:
+		v.refund(v.prefix(t.Notes[0]))
+	}
+	t.Proves.WrongTries = tried.WrongTries
+	return t.Proves, nil
+}
+
+// begin counts an attempt at a name, and returns the seconds until the next one.
+func (v *visit) begin(name string, p *pb.Proved, at account) (uint32, error) {
+	begun, err := call[*pb.BeginAttemptResponse](v, v.as(""), &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: at.GetKnown()})
+	return begun.GetAgainIn(), err
+}
+
+// withdraw takes an attempt back, and returns how many others there were.
+func (v *visit) withdraw(name string, p *pb.Proved) uint32 {
+	left, _ := call[*pb.WithdrawAttemptResponse](v, v.as(""), &pb.WithdrawAttemptRequest{Name: name, Id: p.Id}) // If it fails, the attempt counts.
+	return left.GetOthers()
+}

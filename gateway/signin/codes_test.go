@@ -1,0 +1,171 @@
+package signin
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app(), w.stranger(1)
+	hers, his := ann.code(annMail), eve.code(annMail)
+	eve.refused(with(hers), entity.Invalid)
+	eve.refused(with(&pb.Proof{Challenge: his.Challenge, Answer: hers.Answer}), entity.Denied)
+	if first, again := ann.finish(with(hers)).GetTokens(), ann.finish(with(hers)).GetTokens(); first.RefreshToken != again.RefreshToken {
+		t.Error("a repeated request gets other tokens")
+	}
+	ann.signOut(ann)
+	ann.refused(with(hers), entity.Expired)
+	w.pass(5 * time.Minute)
+	eve.refused(with(his), entity.Expired)
+}
+
+func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {
+	w := newWorld(t)
+	for i := range 20 {
+		one, other := w.stranger(i), w.stranger(i)
+		var all sync.WaitGroup
+		for a, p := range map[*app]*pb.Proof{one: one.code(fmt.Sprint(i, annMail)), other: other.code(fmt.Sprint(i, annMail))} {
+			all.Go(func() { a.finish(with(p)) })
+		}
+		all.Wait()
+		one.inside(other, true)
+	}
+}
+
+func TestTheNextCodeTakesLongerEachTime(t *testing.T) {
+	ann := newWorld(t).app()
+	for _, pause := range []time.Duration{time.Minute, 2 * time.Minute, 5 * time.Minute} {
+		ann.code(annMail)
+		ann.pass(pause - 10*time.Second)
+		ann.refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
+		ann.pass(10 * time.Second)
+	}
+}
+
+func TestWhatIsNoAddressGetsNoCode(t *testing.T) {
+	ann := newWorld(t).app()
+	ann.refused(&pb.SendCodeRequest{To: strings.Repeat("a", 5000) + annMail}, entity.TooLarge)
+	for _, to := range []string{
+		"", "ann", "+", "07700900123", annMail + "\n", annMail + "\r\nBcc: eve@example.org", annMail + ",eve@example.org", "Ann <" + annMail + ">",
+		"eve%evil.example@example.org", "\u212Aim@example.org", "ann@localhost", annMail + ".", annNumber + "\x00",
+	} {
+		ann.refused(&pb.SendCodeRequest{To: to}, entity.Invalid)
+	}
+	ann.signIn(annNumber).inside(ann.app().signIn("+44 (0) 7700 900-123"), true)
+}
+
+func TestANewNumberFreesTheOldOneAndIsFoundByContacts(t *testing.T) {
+	w := newWorld(t, "contact_appears_within", time.Duration(0), "found_by_number", true)
+	ann := w.app().signIn(annNumber)
+	w.pass(time.Hour)
+	add := &pb.AddCredentialRequest{Proof: ann.code("+447700900456")}
+	ann.refused(add, entity.Denied)
+	ann.refused(&pb.ConfirmIdentityRequest{Proof: add.Proof}, entity.Denied)
+	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
+	ann.do(add)
+	for number, want := range map[uint64]string{447700900123: "", 447700900456: ann.tokens.UserId} {
+		found, err := call[*pb.FindNumberResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: w.Secret.SealedNumber(1, number)})
+		if err != nil || found.UserId != want {
+			t.Errorf("+%d leads to %v (%v), want %q", number, found, err, want)
+		}
+	}
+	w.app().signIn(annNumber).inside(ann, false)
+}
+
+func TestTheAddressOfAnErasedPersonGetsANewAccount(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
+	ann.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
+	w.app().signIn(annMail).inside(ann, false)
+}
+
+func TestATenantCanCloseItsSignUp(t *testing.T) {
+	ann := newWorld(t, "create_users", false).app()
+	ann.refused(with(ann.code(annMail)), entity.Denied)
+}
+
+func TestSMSAndCallsGoToASignedWebhook(t *testing.T) {
+	w, secret := newWorld(t), "whsec_"+strings.Repeat("abcd", 8)
+	got := make(chan letter, 1)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var sent struct{ Data letter }
+		body, _ := io.ReadAll(r.Body)
+		check, _ := signer.NewWebhook(secret)
+		if err := errors.Join(check.Verify(body, r.Header), json.Unmarshal(body, &sent)); err != nil {
+			t.Error(err)
+		}
+		got <- sent.Data
+	}))
+	defer hook.Close()
+	w.configure(Config{Phone: Phone{URL: hook.URL, Secret: secret, CallsFrom: "+44208", Countries: []string{"+44"}}})
+	ann := w.app()
+	ann.refused(&pb.SendCodeRequest{To: "+88216000000"}, entity.Denied)
+	sent := ann.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
+	ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: sixDigits.FindString((<-got).Text)}))
+	sent = ann.do(&pb.SendCodeRequest{To: annNumber, Call: true}).(*pb.SendCodeResponse)
+	ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: strings.TrimPrefix((<-got).From, sent.Caller)}))
+}
+
+// mailServer makes the codes of a world go to a server that talks as it likes.
+func (w *world) mailServer(talk func(net.Conn)) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	must(w.t, err)
+	w.t.Cleanup(func() { must(w.t, ln.Close()) })
+	go func() { // It ends with the listener.
+		for c, err := ln.Accept(); err == nil; c, err = ln.Accept() {
+			go talk(c)
+		}
+	}()
+	w.configure(Config{Mail: Mail{Server: ln.Addr().String(), From: "codes@chat.example"}})
+}
+
+func TestAMailServerThatHangsHoldsUpNobodyElse(t *testing.T) {
+	w := newWorld(t)
+	var all, connected sync.WaitGroup
+	connected.Add(maxOutside)
+	w.mailServer(func(c net.Conn) {
+		connected.Done()
+		_, _ = io.Copy(io.Discard, c) // Until the client gives up.
+	})
+	for i := range maxOutside {
+		all.Go(func() { w.stranger(i).refused(&pb.SendCodeRequest{To: fmt.Sprint(i, annMail)}, entity.Overloaded) })
+	}
+	connected.Wait()
+	ann := w.app()
+	ann.refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
+	w.configure(Config{})
+	ann.signIn(annMail) // The code that never came does not count.
+	all.Wait()
+}
+
+func TestWhatAMailServerSaysAboutAnAddressIsInNoLog(t *testing.T) {
+	w := newWorld(t)
+	w.mailServer(func(c net.Conn) {
+		fmt.Fprint(c, "220 ready\r\n")
+		for lines := bufio.NewScanner(c); lines.Scan(); {
+			fmt.Fprint(c, cmp.Or(map[string]string{"RCPT": "550", "QUIT": "221"}[lines.Text()[:4]], "250"), " ", lines.Text(), "\r\n")
+		}
+	})
+	w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
+	if log := w.logged.String(); !strings.Contains(log, "550") || strings.Contains(log, annMail) {
+		t.Errorf("the log says %s", log)
+	}
+}

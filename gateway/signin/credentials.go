@@ -1,0 +1,62 @@
+package signin
+
+import (
+	"cmp"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResponse, error) {
+	p, err := v.checkFor(v.Caller.User, req.Proof)
+	if err == nil {
+		_, err = call[*pb.ConfirmLoginResponse](v, v.Caller, &pb.ConfirmLoginRequest{Proved: p})
+	}
+	return &pb.ConfirmIdentityResponse{}, err
+}
+
+func (v *visit) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse, error) {
+	p, err := v.offered(req)
+	if err != nil {
+		return nil, err
+	}
+	switch c := p.Credential; {
+	case req.Recovery && c.Way != pb.Credential_MAIL:
+		return nil, entity.Errorf(entity.Invalid, "only a mail address can recover the second password")
+	case req.Recovery:
+		c.Way = pb.Credential_RECOVERY_MAIL
+	case c.Way == pb.Credential_PASSKEY:
+		c.Label = req.Label
+	}
+	return &pb.AddCredentialResponse{}, v.keep(p)
+}
+
+// offered returns what a request has proved, or what a server key vouches for.
+func (v *visit) offered(req *pb.AddCredentialRequest) (*pb.Proved, error) {
+	switch {
+	case req.Verified == "":
+		in, err := v.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_NEW_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_APPROVAL)
+		return in.first, err
+	case v.Caller.Key() == "":
+		return nil, entity.Errorf(entity.Denied, "only a server key can add an address without a code")
+	}
+	_, c, err := v.address(req.Verified)
+	return challenge(c), err
+}
+
+// keep adds a credential to the caller's account. Only whoever has proved a name learns that it is taken.
+func (v *visit) keep(p *pb.Proved) error {
+	req := &pb.KeepCredentialRequest{Proved: p}
+	if c := p.Credential; c.Way.Leads() {
+		at, err := v.lookUp(c)
+		if err != nil {
+			return err
+		}
+		if at.user != "" && at.user != v.Caller.User && !at.yields(c) {
+			return entity.Errorf(entity.Conflict, "this belongs to another account; remove it there first")
+		}
+		req.Replaces = cmp.Or(at.user, at.stale)
+	}
+	_, err := call[*pb.KeepCredentialResponse](v, v.Caller, req)
+	return err
+}

@@ -1,0 +1,164 @@
+package signin
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/base32"
+	"fmt"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/gateway/limit"
+)
+
+// An account is what a name leads to. Without a user it leads nowhere.
+type account struct {
+	user  string
+	stale string // the user who has given the name up, if it does not know that yet
+	*pb.LookAtLoginResponse
+}
+
+// look returns the account of a user. It does the same work if there is none.
+func (v *visit) look(userID string) (account, error) {
+	who := v.as(userID)
+	if userID == "" {
+		who = limit.Stranger(v.Number, v.From)
+	}
+	seen, err := call[*pb.LookAtLoginResponse](v, who, &pb.LookAtLoginRequest{})
+	return account{user: userID, LookAtLoginResponse: seen}, err
+}
+
+// lookUp returns the account that has a credential.
+func (v *visit) lookUp(c *pb.Credential) (account, error) {
+	holder, err := call[*pb.NameHolderResponse](v, limit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
+	if err != nil {
+		return account{}, err
+	}
+	switch at, err := v.look(holder.UserId); {
+	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
+		return at, err
+	case holder.Reserved:
+		return account{}, nil
+	}
+	return account{stale: holder.UserId}, nil
+}
+
+// yields reports whether somebody else may take a credential from the account: a number that may have a
+// new owner.
+func (a account) yields(c *pb.Credential) bool { return c.Way == pb.Credential_PHONE && a.GetDormant() }
+
+// An entry is everything with which somebody wants to get into an account.
+type entry struct {
+	user          string // empty: nobody has approved the link yet
+	first, second *pb.Proved
+	create        bool
+}
+
+func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
+	in, err := v.entry(req)
+	if err != nil {
+		return nil, err
+	}
+	if in.user == "" {
+		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: v.link(in.first)}}, nil
+	}
+	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
+		First: in.first, Second: in.second, Create: in.create, Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App, Network: v.network(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
+	if more := entered.SecondFactor; more != nil {
+		t := v.ticket(pb.Ticket_SECOND, in.first)
+		t.UserId = in.user
+		more.Ticket, resp.Next = v.tickets.close(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
+	}
+	if entered.IssuedAt == 0 {
+		return resp, nil
+	}
+	tokens, err := v.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: v.device, Proves: &pb.Proved{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
+	resp.Next = &pb.FinishSignInResponse_Tokens{Tokens: tokens}
+	return resp, err
+}
+
+// entry checks the proof of a request, and finds its user.
+func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
+	if req.Ticket != "" {
+		t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+		if err != nil {
+			return entry{}, err
+		}
+		second, err := v.checkFor(t.UserId, req.Proof)
+		return entry{user: t.UserId, first: t.Proves, second: second}, err
+	}
+	if req.Proof.GetChallenge() == "" {
+		return v.byPassword(req)
+	}
+	in, err := v.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_WAIT)
+	if err != nil || in.user != "" {
+		return in, err
+	}
+	c := in.first.Credential
+	at, err := v.lookUp(c)
+	switch in.user = at.user; {
+	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
+		return in, err
+	case !user.CreateUsers.Of(v.Policy):
+		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
+	}
+	held, err := call[*pb.HoldNameResponse](v, v.as(v.newUserID(rand.Text())), &pb.HoldNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
+	return entry{user: held.GetUserId(), first: in.first, create: true}, err
+}
+
+// newUserID returns an id that says nothing about its user. 60 bits are more than their number has.
+func (v *visit) newUserID(from ...string) string {
+	const letters = 12
+	return strings.ToLower(base32.StdEncoding.EncodeToString(v.tickets.mac("user", fmt.Appendf(nil, "%q %q", v.device, from)))[:letters])
+}
+
+// check checks the answer to a challenge. Only a passkey says whose it is.
+func (v *visit) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in entry, err error) {
+	t, err := v.redeem(proof.GetChallenge(), uses...)
+	if err != nil {
+		return in, err
+	}
+	switch t.Use {
+	case pb.Ticket_PASSKEY:
+		return v.checkPasskey(t, proof.Answer, userID)
+	case pb.Ticket_CODE:
+		in.first, err = v.checkCode(t, proof.Answer)
+	case pb.Ticket_NEW_PASSKEY:
+		in.first, err = v.checkNewPasskey(t, proof.Answer)
+	case pb.Ticket_PROVIDER:
+		in.first, err = v.checkProvider(t, proof.Answer)
+	case pb.Ticket_WAIT, pb.Ticket_APPROVAL:
+		in.first = t.Proves
+	}
+	return in, err
+}
+
+// checkFor checks a further proof of a user. A password is the second one, if they have that.
+func (v *visit) checkFor(userID string, proof *pb.Proof) (*pb.Proved, error) {
+	if proof.GetChallenge() != "" {
+		in, err := v.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
+		return in.first, err
+	}
+	at, err := v.look(userID)
+	if err != nil {
+		return nil, err
+	}
+	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetWay(), pb.Credential_PASSWORD)
+	return v.checkPassword("of "+userID, at, way, proof.GetAnswer())
+}
+
+func (v *visit) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {
+	t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := call[*pb.AskResetResponse](v, v.as(t.UserId), &pb.AskResetRequest{First: t.Proves})
+	return &pb.ResetSignInResponse{ResetAt: asked.GetResetAt(), NumberOnly: asked.GetNumberOnly()}, err
+}

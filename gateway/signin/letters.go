@@ -1,0 +1,153 @@
+package signin
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wneessen/go-mail"
+
+	"kith/actors/entity"
+	"kith/gateway/limit"
+)
+
+// A letter is a code on its way. Nothing else is ever sent to an address: the server knows it only
+// during the request that asks for the code. The JSON is the data of the webhook.
+type letter struct {
+	Tenant string `json:"tenant"`
+	By     string `json:"-"`
+	To     string `json:"to"`
+	Code   string `json:"code"`
+	Text   string `json:"text,omitempty"`
+	From   string `json:"from,omitempty"` // of a call
+}
+
+// wordings have the subject and the text of a letter, by language. The arguments are the code and the
+// name of the server.
+var wordings = map[string][2]string{
+	"en": {"Your code for %[2]s", "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it."},
+	"ru": {"Ваш код для %[2]s", "%s — ваш код для %s. Он действует пять минут. Никому его не сообщайте."},
+	"zh": {"%[2]s 验证码", "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。"},
+}
+
+// deliver returns when a mail server or the webhook has taken a letter. No queue keeps it.
+func (v *visit) deliver(l letter, language string) error {
+	words := cmp.Or(wordings[language], wordings["en"])
+	if l.Tenant = v.Name; l.By == byCall {
+		l.From = v.Phone.CallsFrom + l.Code
+	} else {
+		l.Text = fmt.Sprintf(words[1], l.Code, v.host())
+	}
+	switch {
+	case l.By == byMail && v.Mail.Server != "":
+		return v.reach(v.mailing, func(ctx context.Context) error {
+			return v.Mail.send(ctx, l, fmt.Sprintf(words[0], l.Code, v.host()), v.host())
+		})
+	case l.By != byMail && v.Phone.URL != "":
+		body, err := json.Marshal(map[string]any{"type": "code." + l.By, "timestamp": v.Node.Now().UTC(), "data": l})
+		if err != nil {
+			return err
+		}
+		return v.reach(v.texting, func(ctx context.Context) error { return v.Post(ctx, v.Phone.webhook(), "code_"+rand.Text(), body) })
+	}
+	v.Mailbox.put(l)
+	return nil
+}
+
+// send sends a mail. What the server says about it is not passed on, because it may repeat the address.
+func (m Mail) send(ctx context.Context, l letter, subject, domain string) error {
+	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
+	if errors.Join(msg.From(m.From), msg.To(l.To)) != nil {
+		return entity.Errorf(entity.Invalid, "no mail can be sent to this address")
+	}
+	msg.Subject(subject)
+	msg.SetMessageIDWithValue(rand.Text() + "@" + domain)
+	msg.SetGenHeader("Auto-Submitted", "auto-generated")
+	msg.SetBodyString(mail.TypeTextPlain, l.Text+"\n")
+	client, err := m.client(ctx, domain)
+	if err == nil {
+		err = client.DialWithContext(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	err = client.Send(msg)
+	_ = client.Close() // The mail was taken or not; the connection ends with ctx.
+	refused, said := errors.AsType[*mail.SendError](err)
+	switch {
+	case err == nil || msg.IsDelivered():
+		return nil
+	case said:
+		return fmt.Errorf("%s: the answer was %d %s", refused.Reason, refused.ErrorCode(), refused.EnhancedStatusCode())
+	}
+	return errors.New("it has not taken the mail")
+}
+
+// client returns a client whose connection ends with ctx, at whichever point the server hangs.
+func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
+	const tlsPort = 465
+	host, port, err := m.address()
+	if err != nil {
+		return nil, err
+	}
+	options := []mail.Option{mail.WithPort(port), mail.WithHELO(domain), mail.WithDialContextFunc(func(_ context.Context, network, address string) (net.Conn, error) {
+		c, err := new(net.Dialer).DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		context.AfterFunc(ctx, func() { _ = c.Close() }) // It may be closed already.
+		if port == tlsPort {
+			return tls.Client(c, &tls.Config{ServerName: host}), nil
+		}
+		return c, nil
+	})}
+	method := mail.SMTPAuthAutoDiscover
+	if port == tlsPort || limit.IsLoopback(host) { // There is no STARTTLS, after which the library would choose.
+		options, method = append(options, mail.WithTLSPolicy(mail.NoTLS)), mail.SMTPAuthPlain
+	}
+	if m.User != "" {
+		options = append(options, mail.WithSMTPAuth(method), mail.WithUsername(m.User), mail.WithPassword(m.Password))
+	}
+	return mail.NewClient(host, options...)
+}
+
+// MailboxPath is the page of a development server that shows its Mailbox.
+const MailboxPath = "/dev/codes"
+
+// maxLetters bounds a Mailbox. 20 fit on a screen.
+const maxLetters = 20
+
+// A Mailbox takes the place of a mail server and a phone on a developer's machine.
+type Mailbox struct {
+	Terminal io.Writer // also gets each code; never a log. nil: there is none
+
+	mu    sync.Mutex // guards lines
+	lines []string   // the latest first
+}
+
+func (m *Mailbox) put(l letter) {
+	line := fmt.Sprintf("  %s  %s is the code for %s\n", time.Now().Format(time.TimeOnly), l.Code, l.To)
+	if m.Terminal != nil {
+		fmt.Fprint(m.Terminal, line)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.lines = slices.Insert(m.lines[:min(len(m.lines), maxLetters-1)], 0, line)
+}
+
+// Text returns the latest codes.
+func (m *Mailbox) Text() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return "This development server sends no mail and no SMS. Its codes are here, the latest first.\n\n" + strings.Join(m.lines, "")
+}

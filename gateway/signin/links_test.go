@@ -1,0 +1,53 @@
+package signin
+
+import (
+	"path"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// shows begins to sign in with a link.
+func (a *app) shows() (*pb.Proof, *pb.ShowLinkRequest) {
+	p := &pb.Proof{Challenge: a.do(&pb.UseLinkRequest{}).(*pb.UseLinkResponse).Challenge}
+	return p, &pb.ShowLinkRequest{Link: a.finish(with(p)).GetLink()}
+}
+
+func (a *app) reads(link *pb.ShowLinkRequest) *pb.AddCredentialRequest {
+	return &pb.AddCredentialRequest{Proof: &pb.Proof{Challenge: a.do(link).(*pb.ShowLinkResponse).Challenge}}
+}
+
+func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1).signIn("eve@example.org")
+	waits, link := laptop.shows()
+	hers, his := ann.reads(link), eve.reads(link)
+	ann.refused(his, entity.Invalid)
+	ann.do(hers)
+	eve.refused(his, entity.Conflict)
+	for _, seen := range []string{path.Base(link.Link), his.Proof.Challenge, waits.Challenge} {
+		eve.refused(with(&pb.Proof{Challenge: seen}), entity.Invalid)
+	}
+	laptop.finish(with(waits))
+	laptop.inside(ann, true)
+	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied) // It has proved nothing itself.
+	w.pass(15 * time.Second)
+	ann.refused(link, entity.Expired)
+	ann.signOut(laptop)
+	laptop.finish(with(waits))
+	laptop.inside(ann, false)
+}
+
+func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop := w.app().signIn(annMail), w.app()
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	waits, link := laptop.shows()
+	ann.do(ann.reads(link))
+	req := laptop.second(waits, &pb.Proof{Answer: password})
+	laptop.refused(&pb.ResetSignInRequest{Ticket: req.Ticket}, entity.Denied)
+	laptop.finish(req)
+	laptop.inside(ann, true)
+}

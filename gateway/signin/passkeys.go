@@ -1,0 +1,152 @@
+package signin
+
+import (
+	"cmp"
+	"encoding/json"
+	"net"
+
+	"github.com/go-webauthn/webauthn/protocol"
+	"github.com/go-webauthn/webauthn/webauthn"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// maxPasskeyBytes bounds what is stored of a passkey. One with RSA and the longest id has 3 KB.
+const maxPasskeyBytes = 8 << 10
+
+// relyingParty requires that the device checks a face, a finger or a PIN, so a passkey is two factors.
+func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
+	config := &webauthn.Config{
+		RPID: t.host(), RPDisplayName: t.host(), RPOrigins: []string{t.url()},
+		AuthenticatorSelection: protocol.AuthenticatorSelection{
+			ResidentKey: protocol.ResidentKeyRequirementRequired, RequireResidentKey: protocol.ResidentKeyRequired(), UserVerification: protocol.VerificationRequired,
+		},
+	}
+	for _, origin := range t.PasskeyOrigins {
+		if protocol.IsOpaqueOrigin(origin) {
+			config.RPOpaqueOrigins = append(config.RPOpaqueOrigins, origin)
+		} else {
+			config.RPOrigins = append(config.RPOrigins, origin)
+		}
+	}
+	party, err := webauthn.New(config)
+	if err != nil || net.ParseIP(t.host()) != nil {
+		return nil, entity.Errorf(entity.Unsupported, "passkeys do not work here: they need a domain in sign_in.url, and valid passkey_origins")
+	}
+	return party, nil
+}
+
+// A keyring is an account as package webauthn needs it.
+type keyring struct {
+	account
+	name string
+}
+
+func (k keyring) WebAuthnID() []byte          { return []byte(k.user) }
+func (k keyring) WebAuthnName() string        { return k.name }
+func (k keyring) WebAuthnDisplayName() string { return k.name }
+func (k keyring) WebAuthnCredentials() (all []webauthn.Credential) {
+	for _, c := range k.GetCredentials() {
+		var key webauthn.Credential
+		if c.Way == pb.Credential_PASSKEY && json.Unmarshal([]byte(c.Verifier), &key) == nil {
+			all = append(all, key)
+		}
+	}
+	return all
+}
+
+// ceremony returns the challenge and the options with which a browser uses or makes a passkey.
+func (v *visit) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, options any) (string, string, error) {
+	kept, err := json.Marshal(session)
+	if err != nil {
+		return "", "", err
+	}
+	shown, err := json.Marshal(options)
+	return v.tickets.close(v.ticket(use, challenge(&pb.Credential{Way: pb.Credential_PASSKEY}), string(kept))), string(shown), err
+}
+
+// resume returns what is needed to check the answer to a ceremony.
+func (v *visit) resume(t *pb.Ticket) (party *webauthn.WebAuthn, session webauthn.SessionData, err error) {
+	if party, err = v.relyingParty(); err == nil {
+		err = json.Unmarshal([]byte(t.Notes[0]), &session)
+	}
+	return party, session, err
+}
+
+var errPasskey = entity.Errorf(entity.Denied, "this passkey does not work here")
+
+func (v *visit) usePasskey() (*pb.UsePasskeyResponse, error) {
+	party, err := v.relyingParty()
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.UsePasskeyResponse{}
+	options, session, err := party.BeginDiscoverableLogin()
+	if err == nil {
+		resp.Challenge, resp.Options, err = v.ceremony(pb.Ticket_PASSKEY, session, options.Response)
+	}
+	return resp, err
+}
+
+// checkPasskey checks a signature with the passkeys of a user. Without one, the passkey says whose it is.
+func (v *visit) checkPasskey(t *pb.Ticket, answer, userID string) (entry, error) {
+	party, session, err := v.resume(t)
+	if err != nil {
+		return entry{}, err
+	}
+	signed, err := protocol.ParseCredentialRequestResponseBytes([]byte(answer))
+	if err != nil {
+		return entry{}, errPasskey
+	}
+	at, err := v.look(cmp.Or(userID, string(signed.Response.UserHandle)))
+	if err != nil {
+		return entry{}, err
+	}
+	key, err := party.ValidateDiscoverableLogin(func(_, _ []byte) (webauthn.User, error) { return keyring{account: at}, nil }, session, signed)
+	if err != nil {
+		return entry{}, errPasskey
+	}
+	t.Proves.Credential.Name, t.Proves.Credential.Uses = v.sealed("passkey", string(key.ID)), signed.Response.AuthenticatorData.Counter
+	return entry{user: at.user, first: t.Proves}, nil
+}
+
+func (v *visit) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse, error) {
+	party, err := v.relyingParty()
+	if err != nil {
+		return nil, err
+	}
+	at, err := v.look(v.Caller.User)
+	if err != nil {
+		return nil, err
+	}
+	ring, resp := keyring{at, cmp.Or(req.Name, at.user)}, &pb.NewPasskeyResponse{}
+	options, session, err := party.BeginRegistration(ring, webauthn.WithExclusions(webauthn.Credentials(ring.WebAuthnCredentials()).CredentialDescriptors()))
+	if err == nil {
+		resp.Challenge, resp.Options, err = v.ceremony(pb.Ticket_NEW_PASSKEY, session, options.Response)
+	}
+	return resp, err
+}
+
+// checkNewPasskey keeps only what later signatures are checked with, and not who has made the device.
+func (v *visit) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error) {
+	party, session, err := v.resume(t)
+	if err != nil {
+		return nil, err
+	}
+	made, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
+	if err != nil {
+		return nil, errPasskey
+	}
+	key, err := party.CreateCredential(keyring{account: account{user: v.Caller.User}}, session, made)
+	if err != nil {
+		return nil, errPasskey
+	}
+	public, err := json.Marshal(webauthn.Credential{ID: key.ID, PublicKey: key.PublicKey, Flags: key.Flags})
+	if err != nil || len(public) > maxPasskeyBytes {
+		return nil, errPasskey
+	}
+	c := t.Proves.Credential
+	c.Name, c.Verifier, c.Uses = v.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount
+	return t.Proves, nil
+}

@@ -1,0 +1,93 @@
+package signin
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/go-webauthn/webauthn/protocol"
+	"github.com/go-webauthn/webauthn/protocol/webauthncbor"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A passkey signs whatever it is told to, which no browser would. All have the same id.
+type passkey struct {
+	key          ed25519.PrivateKey
+	user, origin string
+	flags        protocol.AuthenticatorFlags
+	uses         uint32
+}
+
+const passkeyID = "sixteen bytes id"
+
+func (k passkey) proof(t *testing.T, ceremony, challenge, options string) *pb.Proof {
+	var asked struct{ Challenge string }
+	must(t, json.Unmarshal([]byte(options), &asked))
+	client := fmt.Appendf(nil, `{"type":"webauthn.%s","challenge":%q,"origin":%q}`, ceremony, asked.Challenge, k.origin)
+	site, seen := sha256.Sum256([]byte("chat.example")), sha256.Sum256(client)
+	data := binary.BigEndian.AppendUint32(append(site[:], byte(k.flags)), k.uses)
+	public, err := webauthncbor.Marshal(map[int]any{1: 1, 3: -8, -1: 6, -2: []byte(k.key.Public().(ed25519.PublicKey))})
+	must(t, err)
+	made := slices.Concat(data, make([]byte, 17), []byte{byte(len(passkeyID))}, []byte(passkeyID), public)
+	made[len(site)] |= byte(protocol.FlagAttestedCredentialData)
+	attestation, err := webauthncbor.Marshal(map[string]any{"fmt": "none", "attStmt": map[string]any{}, "authData": made})
+	must(t, err)
+	id := encoding.EncodeToString([]byte(passkeyID))
+	answer, err := json.Marshal(map[string]any{"id": id, "rawId": id, "type": "public-key", "response": map[string]protocol.URLEncodedBase64{
+		"clientDataJSON": client, "authenticatorData": data, "attestationObject": attestation,
+		"userHandle": []byte(k.user), "signature": ed25519.Sign(k.key, slices.Concat(data, seen[:])),
+	}})
+	must(t, err)
+	return &pb.Proof{Challenge: challenge, Answer: string(answer)}
+}
+
+func (a *app) makes(origin string) (passkey, *pb.AddCredentialRequest) {
+	_, key, err := ed25519.GenerateKey(nil)
+	must(a.t, err)
+	k := passkey{key, a.tokens.UserId, origin, protocol.FlagUserPresent | protocol.FlagUserVerified, 0}
+	asked := a.do(&pb.NewPasskeyRequest{}).(*pb.NewPasskeyResponse)
+	return k, &pb.AddCredentialRequest{Proof: k.proof(a.t, "create", asked.Challenge, asked.Options)}
+}
+
+func (a *app) signs(k passkey) *pb.Proof {
+	asked := a.do(&pb.UsePasskeyRequest{}).(*pb.UsePasskeyResponse)
+	return k.proof(a.t, "get", asked.Challenge, asked.Options)
+}
+
+func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1).signIn("eve@example.org")
+	_, add := ann.makes("https://evil.example")
+	ann.refused(add, entity.Denied)
+	hers, add := ann.makes(page)
+	ann.do(add)
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	his, add := eve.makes(page)
+	eve.do(add)
+	for _, change := range []func(*passkey){
+		func(k *passkey) { k.origin = "https://evil.chat.example" },
+		func(k *passkey) { k.key = his.key },
+		func(k *passkey) { k.flags = protocol.FlagUserPresent },
+		func(k *passkey) { k.user = "" },
+	} {
+		other := hers
+		change(&other)
+		laptop.refused(with(laptop.signs(other)), entity.Denied)
+	}
+	eve.refused(eve.second(eve.code(annMail), eve.signs(his)), entity.Denied)
+
+	signed := with(laptop.signs(hers))
+	laptop.finish(signed)
+	laptop.inside(ann, true)
+	ann.signOut(laptop)
+	laptop.refused(signed, entity.Expired)
+	hers.uses = 5
+	laptop.finish(laptop.second(laptop.code(annMail), laptop.signs(hers)))
+	laptop.refused(with(laptop.signs(hers)), entity.Denied) // Its counter stands still, so this is a copy.
+}

@@ -1,0 +1,90 @@
+package signin
+
+import (
+	"crypto/sha1"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	signUp := func(name, password string) *pb.FinishSignInRequest {
+		return &pb.FinishSignInRequest{Proof: &pb.Proof{Name: name, Answer: password}, SignUp: true, RequestId: "1"}
+	}
+	ann, eve := w.app(), w.stranger(1)
+	ann.refused(signUp("gardener", "short"), entity.Invalid)
+	ann.finish(signUp("gardener", "caf\u00e9 au lait"))
+	eve.refused(signUp("Gardener", password), entity.Conflict)
+	right := &pb.Proof{Name: "@GARDENER", Answer: "cafe\u0301 au lait"}
+	for range 9 {
+		eve.refused(with(wrong(right)), entity.Denied)
+	}
+	eve.refused(with(right), entity.Exhausted)
+	before := *ann
+	ann.finish(with(right))
+	ann.inside(&before, true)
+	ann.do(&pb.SetPasswordRequest{Password: password})
+	ann.refused(with(right), entity.Denied)
+}
+
+func TestABreachedPasswordIsRefused(t *testing.T) {
+	w, hash := newWorld(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
+	list := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/range/"+hash[:5] {
+			fmt.Fprintln(w, hash[5:]+":17")
+		}
+	}))
+	w.configure(Config{BreachedPasswords: list.URL + "/range/"})
+	ann := w.app().signIn(annMail)
+	ann.refused(&pb.SetPasswordRequest{Password: password}, entity.Invalid)
+	ann.do(&pb.SetPasswordRequest{Password: password + "s"})
+	list.Close()
+	if ann.do(&pb.SetPasswordRequest{Password: password}); strings.Contains(w.logged.String(), hash[:5]) {
+		t.Errorf("the log says %s", &w.logged)
+	}
+}
+
+func TestTheSecondPasswordIsAskedForAndCanBeRecovered(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop := w.app().signIn(annMail), w.app()
+	ann.do(&pb.SetPasswordRequest{Password: "the first one"})
+	ann.refused(&pb.SetPasswordRequest{Password: password, Second: true, Hint: "Correct Horse"}, entity.Invalid)
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	ann.refused(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true}, entity.Conflict)
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code("spare@example.org"), Recovery: true})
+	w.app().signIn("spare@example.org").inside(ann, false)
+
+	first := &pb.Proof{Name: annMail, Answer: "the first one"}
+	for _, other := range []*pb.Proof{first, laptop.code(annMail), laptop.code("eve@example.org"), nil} {
+		laptop.refused(laptop.second(first, other), entity.Denied)
+	}
+	laptop.finish(laptop.second(first, &pb.Proof{Answer: password}))
+	laptop.inside(ann, true)
+	laptop.finish(laptop.second(first, laptop.code("spare@example.org")))
+	if left := ann.list().Credentials; len(left) != 2 {
+		t.Errorf("after a recovery the other device sees %v, want the address and the first password", left)
+	}
+}
+
+func TestAResetTakesAWeekAndAnyDeviceStopsIt(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop := w.app().signIn(annMail), w.app()
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	for _, stopped := range []bool{true, false} {
+		laptop.do(&pb.ResetSignInRequest{Ticket: laptop.second(laptop.code(annMail), nil).Ticket})
+		w.pass(7*day - time.Hour)
+		if laptop.signIn(annMail).inside(ann, false); ann.list().ResetAt == 0 {
+			t.Error("the other device does not see the reset")
+		}
+		ann.do(&pb.SetResetRequest{Wanted: !stopped})
+		w.pass(time.Hour)
+		laptop.signIn(annMail).inside(ann, !stopped)
+	}
+}

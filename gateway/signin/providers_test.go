@@ -1,0 +1,71 @@
+package signin
+
+import (
+	"crypto/rand"
+	"crypto/rsa"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// liar starts a provider whose codes are the claims that it then signs. The stories of the web client sign
+// in at a real one.
+func liar(t *testing.T) Provider {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	must(t, err)
+	keys := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1", Algorithm: oidc.RS256}}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			keys.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token":"x","id_token":%q}`, oidctest.SignIDToken(key, "1", oidc.RS256, r.FormValue("code")))
+	}))
+	t.Cleanup(server.Close)
+	keys.SetIssuer(server.URL)
+	return Provider{Issuer: server.URL, ClientID: "kith"}
+}
+
+// returns comes back from a provider, which says the usual except for some claims.
+func (a *app) returns(provider string, except map[string]any) *pb.Proof {
+	sent := a.do(&pb.UseProviderRequest{Provider: provider}).(*pb.UseProviderResponse)
+	to, err := url.Parse(sent.Url)
+	must(a.t, err)
+	claims := map[string]any{
+		"iss": a.tenant.Providers[provider].Issuer, "aud": "kith", "sub": "17", "exp": a.Now().Add(time.Hour).Unix(), "nonce": to.Query().Get("nonce"),
+		"email": annMail, "email_verified": true,
+	}
+	maps.Copy(claims, except)
+	code, err := json.Marshal(claims)
+	must(a.t, err)
+	return &pb.Proof{Challenge: sent.Challenge, Answer: page + "/?" + url.Values{"state": to.Query()["state"], "code": {string(code)}}.Encode()}
+}
+
+func TestAProviderIsLinkedByIssuerAndSubjectNeverByMail(t *testing.T) {
+	w, good := newWorld(t), liar(t)
+	w.configure(Config{Providers: map[string]Provider{"good": good, "evil": liar(t)}})
+	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1)
+	ann.do(&pb.AddCredentialRequest{Proof: ann.returns("good", nil)})
+	laptop.finish(with(laptop.returns("good", nil)))
+	laptop.inside(ann, true)
+	eve.finish(with(eve.returns("evil", nil)))
+	eve.inside(ann, false)
+	eve.refused(with(eve.returns("evil", map[string]any{"iss": good.Issuer})), entity.Denied)
+	for claim, value := range map[string]any{"aud": "another app", "nonce": "old", "exp": 1, "sub": ""} {
+		eve.refused(with(eve.returns("good", map[string]any{claim: value})), entity.Denied)
+	}
+	eve.refused(with(&pb.Proof{Challenge: eve.returns("good", nil).Challenge, Answer: ann.returns("good", nil).Answer}), entity.Denied)
+	eve.refused(&pb.UseProviderRequest{Provider: "good", ReturnTo: "https://evil.example/"}, entity.Invalid)
+}
