@@ -852,6 +852,7 @@ type RecognizeDeviceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Stranger      bool                   `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"` // It was somebody else. The device is signed out, if it has not left by itself.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -898,6 +899,13 @@ func (x *RecognizeDeviceRequest) GetDeviceId() string {
 		return x.DeviceId
 	}
 	return ""
+}
+
+func (x *RecognizeDeviceRequest) GetStranger() bool {
+	if x != nil {
+		return x.Stranger
+	}
+	return false
 }
 
 type RecognizeDeviceResponse struct {
@@ -1287,11 +1295,12 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\anetwork\x18\x03 \x01(\tR\anetwork\x12\x16\n" +
-	"\x06nearby\x18\x04 \x01(\bR\x06nearby\"T\n" +
+	"\x06nearby\x18\x04 \x01(\bR\x06nearby\"p\n" +
 	"\x16RecognizeDeviceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1b\n" +
-	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\"\x19\n" +
+	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1a\n" +
+	"\bstranger\x18\x03 \x01(\bR\bstranger\"\x19\n" +
 	"\x17RecognizeDeviceResponse\"H\n" +
 	"\x0fSetResetRequest\x12\x1d\n" +
 	"\n" +

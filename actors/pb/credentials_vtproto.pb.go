@@ -325,6 +325,7 @@ func (m *RecognizeDeviceRequest) CloneVT() *RecognizeDeviceRequest {
 	r := new(RecognizeDeviceRequest)
 	r.RequestId = m.RequestId
 	r.DeviceId = m.DeviceId
+	r.Stranger = m.Stranger
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1264,6 +1265,16 @@ func (m *RecognizeDeviceRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Stranger {
+		i--
+		if m.Stranger {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.DeviceId) > 0 {
 		i -= len(m.DeviceId)
 		copy(dAtA[i:], m.DeviceId)
@@ -1879,6 +1890,9 @@ func (m *RecognizeDeviceRequest) SizeVT() (n int) {
 	l = len(m.DeviceId)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Stranger {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3793,6 +3807,26 @@ func (m *RecognizeDeviceRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.DeviceId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Stranger", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Stranger = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -3,6 +3,7 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './look/kith.css';
+import './accounts/own.ts';
 import { ended, open } from './api/link.ts';
 import { session, takeLink } from './api/session.ts';
 import { keys } from './keys.ts';

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
-const axe = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
+export const axe = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
 
 for (const [view, settings] of Object.entries({
@@ -78,7 +78,7 @@ for (const colorScheme of ['light', 'dark']) {
 }
 
 /** barriers runs in the page. It returns what is wrong with the screen for somebody. */
-async function barriers() {
+export async function barriers() {
   const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
   const found = violations.flatMap((v) => v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)} ${n.any[0]?.message ?? ''}`));
   const { scrollWidth } = document.documentElement;
@@ -103,7 +103,7 @@ async function busyDay(world, ann) {
   const cat = await world.reader('Cat');
   const closed = await world.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });
-  const settings = ['', '/profile', '/privacy', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
+  const settings = ['', '/profile', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
   return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...settings.map((s) => `#/settings${s}`)];
 }
 

@@ -113,7 +113,7 @@ const screens = ({ direct, group, channel, friend, contact, stranger }) => {
     'friend-rules': ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(5).click()],
     blocked: ['#/settings/privacy', (page) => page.locator('.sheet .wide').last().click()],
     nothing: ['#/', (page) => page.locator('#search').fill('zzz')],
-    ...Object.fromEntries(['', 'profile', 'privacy', 'devices', 'appearance', 'language', 'storage', 'keys', 'terms'].map((p) => [`settings-${p || 'list'}`, [`#/settings${p && `/${p}`}`]])),
+    ...Object.fromEntries(['', 'profile', 'privacy', 'security', 'devices', 'appearance', 'language', 'storage', 'keys', 'terms'].map((p) => [`settings-${p || 'list'}`, [`#/settings${p && `/${p}`}`]])),
   };
 };
 

@@ -14,6 +14,7 @@ import './profiles.test.mjs';
 import './people.test.mjs';
 import './modes.test.mjs';
 import './pages.test.mjs';
+import './accounts.test.mjs';
 
 /** Three people wait most of the time, so two cores are enough for as many stories. */
 const concurrency = 3;

@@ -1,6 +1,6 @@
 // The built server on a free port, with a store of its own.
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { createPrivateKey, sign } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
@@ -11,6 +11,10 @@ import { fileURLToPath } from 'node:url';
 
 const program = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
+/** The server takes no secret from its command line. */
+const secret = (setting) => setting.includes('secret=');
+const variable = (setting) => [`KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`, setting.split('=')[1]];
+
 export class Server {
   /** start starts a server. settings are those of `kith serve --set`. */
   static async start(...settings) {
@@ -18,14 +22,15 @@ export class Server {
     server.dir = await mkdtemp(join(tmpdir(), 'kith-web-'));
     server.process = spawn(program, [
       'serve', '--json', `--data-dir=${join(server.dir, 'data')}`, '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--log-level=warn',
-      ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings].map((s) => `--set=${s}`),
-    ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir } });
+      ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings.filter((s) => !secret(s))].map((s) => `--set=${s}`),
+    ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir, ...Object.fromEntries(settings.filter(secret).map(variable)) } });
     server.ended = new Promise((resolve) => server.process.once('exit', resolve));
     const ready = await Promise.race([
       new Promise((resolve) => createInterface(server.process.stdout).once('line', resolve)),
       server.ended.then((code) => { throw new Error(`the server ended with code ${code} before it was ready`); }),
     ]);
     server.port = Number(new URL(JSON.parse(ready).http).port);
+    server.internal = new URL(JSON.parse(ready).internal).host;
     server.key = createPrivateKey(await readFile(join(server.dir, 'data/keys/demo.key')));
     return server;
   }
@@ -46,6 +51,9 @@ export class Server {
     const text = `${part({ alg: 'EdDSA', typ: 'JWT' })}.${part({ sub: user, tenant: 'demo', device, iat: now, exp: now + 3600, ...more })}`;
     return `${text}.${sign(null, Buffer.from(text), this.key).toString('base64url')}`;
   }
+
+  /** operate runs a command of the operator, and returns what it prints. */
+  operate(...words) { return execFileSync(program, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim(); }
 
   doors = new Agent({ keepAlive: true, maxSockets: 16 });
 

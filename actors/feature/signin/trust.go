@@ -174,11 +174,17 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
 	}
 	key := pb.KnownDeviceKey{Device: req.DeviceId}
-	if device := known.Edit(tx, key); judges(tx, device) {
+	switch device := known.Edit(tx, key); {
+	case !judges(tx, device):
+		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
+	case req.Stranger:
+		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: req.DeviceId}, pb.SecurityEntry_SIGNED_OUT)
+		known.Delete(tx, key)
+	default:
 		device.Unusual, device.TrustedAt = nil, 0
 		known.Put(tx, key, device)
-		tx.Emit(&pb.CredentialsChanged{})
 	}
+	tx.Emit(&pb.CredentialsChanged{})
 	return &pb.RecognizeDeviceResponse{}, nil
 }
 

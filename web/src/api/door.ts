@@ -1,13 +1,71 @@
-// The way to the server without a socket: for people who may not open one yet.
+// The way to the server without a socket: for signing in, and for people who may not open one yet.
 
-import { Refused, type Method, type Reply, type Request } from './link.ts';
+import { device, Refused, type Method, type Reply, type Request } from './link.ts';
+import { keep, random, session, type Session } from './session.ts';
+import type { Installation, Tokens } from './types.gen.ts';
 
-/** knock does something over HTTP, in the name of whom a token belongs to. It throws a Refused. */
-export async function knock<M extends Method>(token: string, method: M, request: Request<M>): Promise<Reply<M>> {
-  const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
-  const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request) }).catch(() => undefined);
-  if (!answer) throw new Refused('lost', '');
-  const body = await answer.json() as Reply<M> & { code?: string; detail?: string };
+async function post<M extends Method>(method: M, request: Request<M>, token?: string): Promise<Reply<M>> {
+  const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+  const lost = () => { throw new Refused('lost', ''); };
+  const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(15_000) }).catch(lost);
+  const body = await answer.json().catch(lost) as Reply<M> & { code?: string; detail?: string };
   if (!answer.ok) throw new Refused(body.code ?? '', body.detail ?? '');
   return body;
+}
+
+/** knock does something over HTTP, as whoever is signed in. It throws a Refused. */
+export async function knock<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+  if (method.startsWith('SignIn.')) return post(method, request);
+  return post(method, request, session()?.token).catch(async (no: Refused) => {
+    if (no.code !== 'unauthorized' || !renews()) throw no;
+    return post(method, request, await renew());
+  });
+}
+
+/** shelf is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
+const shelf: Record<string, string | undefined> = (() => {
+  try { return localStorage; } catch { return {}; }
+})();
+
+const secret = 'kith-installation';
+
+/** installation makes this browser a device that the server knows again, also after signing out. */
+export function installation(): Installation {
+  const { model, os, app } = device();
+  return { secret: (shelf[secret] ??= random()), model, os, app };
+}
+
+/** The refresh token is in a cookie that no script can read. The shelf has the id of its next use. */
+const next = (who = session()) => `kith-refresh ${who?.user} ${who?.device}`;
+
+/** renews says whether the person has signed in here, and not by a link. */
+export const renews = () => Boolean(shelf[next()]);
+
+export function take(tokens: Tokens): Session {
+  const who = keep(tokens.access_token!)!;
+  shelf[next(who)] = random();
+  return who;
+}
+
+/** renew gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
+export function renew(): Promise<string> {
+  const ask = async () => {
+    const who = session();
+    const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id: shelf[next(who)] ?? random() });
+    return take(tokens!).token;
+  };
+  return navigator.locks?.request(next(), ask) ?? ask();
+}
+
+/** A device that cannot reach the server for so long is signed out without it. */
+const patience = 2000;
+
+/** leave signs this device out. If the server does not hear it, the cookie loses the secret that it needs. */
+export async function leave() {
+  const [mine, cookie] = [next(), renews()];
+  const told = knock('Devices.SignOut', { device_id: session()?.device })
+    .then(async () => cookie && renew().catch(() => {})) // The refusal deletes the cookie.
+    .then(() => true, (no: Refused) => no.code === 'unauthorized');
+  if (!await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]) && cookie) delete shelf[secret];
+  delete shelf[mine];
 }

@@ -49,7 +49,7 @@ let client: Centrifuge | undefined;
 /** connect opens the connection, and keeps opening it until the server ends it for good. */
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
-  client = new Centrifuge(address(), { token, data: device(), minReconnectDelay: 300, maxReconnectDelay: 10_000 });
+  client = new Centrifuge(address(), { token, getToken, data: device(), minReconnectDelay: 300, maxReconnectDelay: 10_000 });
   let first = true;
   let joining = false; // The channels of a new connection are being named.
   const events: Partial<ClientEvents> = {
@@ -68,12 +68,25 @@ export function connect(token: string, listener: Listener) {
     connecting: () => { open.value = false; },
     disconnected: (d) => {
       open.value = false;
-      ended.value = d.code;
+      ended.value ||= d.code;
     },
   };
   for (const [name, hear] of Object.entries(events)) client.on(name as keyof ClientEvents, hear as () => void);
   ended.value = 0;
   client.connect();
+}
+
+/** signedOut is the code for a device that was signed out on another one. */
+export const signedOut = 4502;
+
+/** getToken is called when a token ends. After an error the SDK tries again; without a token it stops. */
+async function getToken(): Promise<string> {
+  const { renew, renews } = await import('./door.ts');
+  return !renews() ? '' : renew().catch((no: Refused) => {
+    if (no.code !== 'unauthorized') throw no;
+    ended.value = signedOut;
+    return '';
+  });
 }
 
 /** hangUp closes the connection for good. */
@@ -132,7 +145,7 @@ export function look(id: string, conversation: number | undefined, hear: (card: 
 const address = () => `${location.origin.replace('http', 'ws')}/connection/websocket`;
 
 /** device says what people see of this browser in their list of devices. */
-function device() {
+export function device() {
   const agent = navigator.userAgent;
   const first = (names: string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'OPR', 'Firefox', 'Chrome', 'Safari']) ?? 'Browser';

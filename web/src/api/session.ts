@@ -68,3 +68,6 @@ function read(token: string): Session | undefined {
     return undefined;
   }
 }
+
+/** random returns 128 bits. It also works on pages without TLS, where browsers have no randomUUID. */
+export const random = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

@@ -407,7 +407,7 @@ export interface Methods {
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
   /** ShowLink says which device shows a QR code. To sign it in, pass the challenge to Add. */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
-  /** Recognize says that an unusual sign-in was the user's own. */
+  /** Recognize answers the warning about an unusual sign-in. */
   'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
   /** SetReset begins or stops the wait after which the second password is removed. */
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
@@ -3582,6 +3582,8 @@ export interface ShowLinkResponse {
 export interface RecognizeDeviceRequest {
   request_id?: string;
   device_id?: string;
+  /** It was somebody else. The device is signed out, if it has not left by itself. */
+  stranger?: boolean;
 }
 
 export type RecognizeDeviceResponse = Record<string, never>;

@@ -24,8 +24,8 @@ export const whose = (d: Dialog) => d.peer || d.info?.page_of;
 
 export const titleOf = (d: Dialog) => (whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed);
 
-/** authorOf is who has written a message: a person, or the channel if it is not signed. Who has deleted their account has no id any more. */
-export const authorOf = (d: Dialog, by = '') => (by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d));
+/** authorOf is who has written a message: the app, a person, or the channel if it is not signed. Who has deleted their account has no id any more. */
+export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { system?: boolean } }) => (body.system ? t.system : by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d));
 
 const kinds = {
   all: () => true,

@@ -26,7 +26,7 @@ export function Removed({ conversation: conversation_id }: { conversation: numbe
         <ul class="card rows people">{!items.value && <Wait />}{items.value?.map((u) => (
           <li key={u.user_id}>
             <PersonFace id={u.user_id!} size={36} />
-            <span class="grow cut"><b dir="auto">{nameOf(person(u.user_id!))}</b><br /><span class="small soft">{t.removedBy(nameOf(person(u.by!)), brief(u.at!))}</span></span>
+            <span class="grow cut"><b dir="auto">{nameOf(person(u.user_id!))}</b><br /><span class="small soft">{t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}</span></span>
             <button class="button little" onClick={() => allow(u)}>{t.allowBack}</button>
           </li>
         ))}</ul>

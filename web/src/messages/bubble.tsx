@@ -30,7 +30,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   const edit = message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
   const body = edit ? { ...message.body, content: edit.request.content, edited_at: edit.at } : message.body;
   const open = (e: Event) => messageMenu(e, d, message);
-  const by = authorOf(d, message.by);
+  const by = authorOf(d, message);
   if (body.revoked || !body.content) {
     return <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>{body.revoked ? t.deleted : t.cannotSee}</div>;
   }
@@ -39,7 +39,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
     <div class={`bubble${picture ? ' photo' : ''}`} data-seq={message.seq} tabIndex={-1} data-item onContextMenu={open} onKeyDown={(e) => { if (e.key === 'Enter' && e.target === e.currentTarget) open(e); }} {...choosing(conversation, message)}>
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
       {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}>{by} <Mark of={person(message.by)} /></button>}
-      {named && !message.by && !hasPosts(d) && <span class="from" aria-hidden="true">{by}</span>}
+      {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
       {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
       {isPoll(body) ? <Poll dialog={d} message={message} /> : <Content message={body} picture={picture} />}

@@ -43,7 +43,7 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
 export function wordsOf(d: Dialog, messages: readonly Message[]): string {
   const text = (m: Message) => m.body.content?.text?.text ?? '';
   if (messages.length === 1) return text(messages[0]!);
-  return messages.filter(text).map((m) => `${authorOf(d, m.by)}: ${text(m)}`).join('\n');
+  return messages.filter(text).map((m) => `${authorOf(d, m)}: ${text(m)}`).join('\n');
 }
 
 function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {

@@ -102,7 +102,7 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
-          <span class="grow cut"><b>{edits ? t.editing : t.replyTo(about.by === me.value ? t.you_ : nameOf(person(about.by ?? '')))}</b><br /><span class="soft" dir="auto">{gist(about.body)}</span></span>
+          <span class="grow cut"><b>{edits ? t.editing : t.replyTo(about.by === me.value ? t.you_ : about.body.system ? t.system : nameOf(person(about.by ?? '')))}</b><br /><span class="soft" dir="auto">{gist(about.body)}</span></span>
           <button type="button" class="icon" aria-label={t.cancel} onClick={stop}><Icon name="x" /></button>
         </div>
       )}

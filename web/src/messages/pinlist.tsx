@@ -30,7 +30,7 @@ export function Pins({ conversation }: { conversation: number }) {
           <li key={m.seq}>
             <a class="grow said" href={toChat(conversation, m.seq)} onClick={closeSheet}>
               {m.by && <PersonFace id={m.by} size={36} />}
-              <span class="grow"><span class="first"><b class="cut" dir="auto">{authorOf(d, m.by)}</b><span class="tiny soft">{brief(m.at)}</span></span><span class="three" dir="auto">{gist(m.body)}</span></span>
+              <span class="grow"><span class="first"><b class="cut" dir="auto">{authorOf(d, m)}</b><span class="tiny soft">{brief(m.at)}</span></span><span class="three" dir="auto">{gist(m.body)}</span></span>
             </a>
             {may(d, 'pin') && <button class="icon" aria-label={t.unpin} title={t.unpin} onClick={() => setPinned(conversation, m, false)}><Icon name="x" /></button>}
           </li>

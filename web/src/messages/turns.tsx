@@ -25,7 +25,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   const through = readThrough(dialog);
   const out: ComponentChildren[] = [];
   const group = !d.peer;
-  const signed = (m: Message) => group && (m.by || !hasPosts(d));
+  const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
   const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value) : -1;
   for (let i = 0; i < rows.length;) {
     const first = rows[i]!;
@@ -40,7 +40,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
     const mine = first.by === me.value;
     const last = end === rows.length && mine ? unsent : [];
     out.push(
-      <li class={mine ? 'turn mine' : signed(first) ? 'turn' : 'turn alone'} key={first.seq}>
+      <li class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'} key={first.seq}>
         {!mine && signed(first) && <Who id={first.by ?? ''} />}
         <div class="says">
           {turn.map((m, n) => <Bubble key={m.seq} dialog={d} message={m} named={!mine && group && n === 0} read={wasRead(d, m, through)} />)}
@@ -61,4 +61,4 @@ function Who({ id }: { id: string }) {
   return <button class="whose" tabIndex={-1} aria-label={t.profileOf(nameOf(person(id)))} onClick={() => void openPerson(id)}><PersonFace id={id} size={34} /></button>;
 }
 
-const goesOn = (a: Message, b: Message) => a.by === b.by && b.at - a.at < pause && sameDay(a.at, b.at);
+const goesOn = (a: Message, b: Message) => a.by === b.by && a.body.system === b.body.system && b.at - a.at < pause && sameDay(a.at, b.at);

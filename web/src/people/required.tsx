@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { knock } from '../api/door.ts';
 import type { Refused } from '../api/link.ts';
-import { session } from '../api/session.ts';
+import { random } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { signOut } from '../profiles/storage.tsx';
 import { language, moment, t } from '../text/all.ts';
@@ -12,18 +12,19 @@ import { Accept } from './terms.tsx';
 import { say } from './words.ts';
 
 /** Each step has what its page shows. */
-type Step = { is: 'DECLARE_AGE' } | { is: 'BE_OLDER'; until: number } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
+type Step = { is: 'BE_REINSTATED'; reason: string } | { is: 'DECLARE_AGE' } | { is: 'BE_OLDER'; until: number } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
 
 /** next is what is to be done now; undefined: nothing is left. */
-async function next(token: string): Promise<Step | undefined> {
-  const { requirements: [is] = [], account_ends_at = 0 } = await knock(token, 'Devices.Requirements', {});
+async function next(): Promise<Step | undefined> {
+  const { requirements: [is] = [], account_ends_at = 0, suspended_for = '' } = await knock('Devices.Requirements', {});
   switch (is) {
+    case 'BE_REINSTATED': return { is, reason: suspended_for };
     case 'KEEP_ACCOUNT': return { is, until: account_ends_at };
     case 'DECLARE_AGE': return { is };
-    case 'BE_OLDER': return { is, until: (await knock(token, 'Ages.Get', {})).refused_until ?? 0 };
-    case 'ACCEPT_TERMS': return { is, terms: await knock(token, 'Terms.Get', { language: language.value }) };
+    case 'BE_OLDER': return { is, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
+    case 'ACCEPT_TERMS': return { is, terms: await knock('Terms.Get', { language: language.value }) };
     case 'HAVE_GUARDIAN': {
-      const { code = '', expires_at = 0 } = await knock(token, 'Guardians.Invite', { request_id: crypto.randomUUID?.() ?? `${Date.now()}` });
+      const { code = '', expires_at = 0 } = await knock('Guardians.Invite', { request_id: random() });
       return { is, code, until: expires_at };
     }
     default: return undefined;
@@ -31,25 +32,25 @@ async function next(token: string): Promise<Step | undefined> {
 }
 
 export function Required() {
-  const { token } = session()!;
   const now = useSignal<Step | undefined>(undefined);
   const refused = useSignal('');
   const go = (act: Promise<unknown>) => {
     refused.value = '';
-    act.then(() => next(token)).then((step) => { if (step) now.value = step; else location.reload(); })
+    act.then(next).then((step) => { if (step) now.value = step; else location.reload(); })
       .catch((no: Refused) => { refused.value = no.message || t.notLoadedWhy; });
   };
   useEffect(() => go(Promise.resolve()), []);
   const step = now.value;
   return (
     <>
+      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p></>}
       {step?.is === 'KEEP_ACCOUNT' && <>
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
-        <button class="button main" onClick={() => go(knock(token, 'Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
+        <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
       </>}
-      {step?.is === 'DECLARE_AGE' && <Age declare={(birth_date) => go(knock(token, 'Ages.Declare', { request_id: `born ${birth_date}`, birth_date }))} />}
+      {step?.is === 'DECLARE_AGE' && <Age declare={(birth_date) => go(knock('Ages.Declare', { request_id: `born ${birth_date}`, birth_date }))} />}
       {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p></>}
-      {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock(token, 'Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
+      {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>
         <h1>{say.needGuardian}</h1><p class="soft">{say.needGuardianSays}</p>
         <p class="code">{step.code}</p><p class="small soft">{say.codeUntil(moment(step.until))}</p>

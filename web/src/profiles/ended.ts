@@ -1,8 +1,7 @@
 // Why the server has ended the connection for good, by its code: below 3000 are the SDK's own,
 // the others are listed in the server's README and in gateway/session.
 
-/** signedOut is the code for a device that was signed out on another one. */
-export const signedOut = 4502;
+import { signedOut } from '../api/link.ts';
 
 /** restricted is the code for people who have to do something first. */
 export const restricted = 4503;

@@ -3,35 +3,46 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { ended } from '../api/link.ts';
-import { forget, keep } from '../api/session.ts';
+import { Welcome } from '../accounts/welcome.tsx';
+import { askWays, ways } from '../accounts/proofs.ts';
+import { ended, signedOut } from '../api/link.ts';
+import { forget, keep, type Session } from '../api/session.ts';
 import { Logo } from '../look/face.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Sheets } from '../look/sheet.tsx';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
 import { t } from '../text/all.ts';
-import { deleted, restricted, signedOut, whyHere } from './ended.ts';
+import { deleted, restricted, whyHere } from './ended.ts';
 import { forgetAll } from './storage.tsx';
 
 const required = () => import('../people/required.tsx');
 
 export function Enter() {
   const why = whyHere(ended.value);
-  const host = location.hostname;
   useEffect(() => { if (ended.value === signedOut) forget(); }, [ended.value]); // Somebody else may have the device now.
+  useEffect(askWays, []);
   if (ended.value === restricted) return <main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /><Sheets /></main>;
   if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
+  if (!ways.value) return null;
+  const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };
   return (
     <main class="nothing enter whole">
       <Logo />
-      <h1>{why ? t.ended[why].title : host}</h1>
-      {why && <p class="soft">{t.ended[why].says}</p>}
-      {why && !t.ended[why].link ? <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button> : <Link />}
+      {link && ways.value.url ? <Welcome title={title} says={says} enter={enter} /> : <>
+        <h1>{title}</h1>
+        {says && <p class="soft">{says}</p>}
+        {link ? <Link /> : <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button>}
+      </>}
       {ended.value === signedOut && <button class="button plain" onClick={forgetAll}>{t.forgetHereToo}</button>}
       <Sheets />
     </main>
   );
+}
+
+function enter(next: Session) {
+  if (me.value) location.reload(); // Nothing of whoever was here before is left in the page.
+  else void start(next);
 }
 
 /** Link takes a sign-in link, or the token in it. */
@@ -40,16 +51,14 @@ function Link() {
   const wrong = useSignal(false);
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current!.focus(), []);
-  const enter = (e: Event) => {
+  const send = (e: Event) => {
     e.preventDefault();
     const next = keep(text.value);
     wrong.value = !next;
-    if (!next) return;
-    if (me.value) location.reload(); // Nothing of whoever was here before is left in the page.
-    else void start(next);
+    if (next) enter(next);
   };
   return (
-    <form onSubmit={enter}>
+    <form onSubmit={send}>
       <label class="field"><input type="text" ref={field} autocomplete="off" spellcheck={false} placeholder={t.signInLink} aria-label={t.signInLink} aria-describedby="link-help"
         aria-invalid={wrong.value} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; wrong.value = false; }} /></label>
       <button class="button main">{t.continue}</button>

@@ -23,12 +23,14 @@ const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
 const terms = () => import('../people/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
+const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Looks = () => <Lazy load={privacy} what="Looks" />;
 
 /** The profile is above the list. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
   profile: { icon: 'people', page: Profile, beside: Seen },
   privacy: { icon: 'eye', page: Privacy, beside: Looks },
+  security: { icon: 'key', page: Security },
   devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? number(devices.value.length) : '') },
   appearance: { icon: 'contrast', page: Appearance, value: () => t.themes[theme.value] },
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },

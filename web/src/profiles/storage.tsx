@@ -1,8 +1,9 @@
 // What is kept on this device, and how it gets rid of it.
 
 import { signal } from '@preact/signals';
-import { call, hangUp } from '../api/link.ts';
-import { forget, session } from '../api/session.ts';
+import { leave } from '../api/door.ts';
+import { hangUp } from '../api/link.ts';
+import { forget } from '../api/session.ts';
 import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { erase } from '../store/keep.ts';
@@ -16,17 +17,12 @@ export async function askKept() {
   kept.value = (await navigator.storage?.estimate?.())?.usage ?? 0; // Browsers say it only on pages with TLS and on loopback.
 }
 
-/** A device that cannot reach the server for so long is signed out without it. */
-const patience = 2000;
-
 /** losing adds what would be lost to an explanation. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
 export const signOut = () => confirm(t.signOutHere, losing(t.signOutHereSays), t.signOut, async () => {
-  const device_id = session()?.device;
-  const told = device_id ? call('Devices.SignOut', { device_id }).catch(() => {}) : undefined; // Offline, its token lasts until it ends.
-  await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]);
   hangUp();
+  await leave();
   forget();
   await erase();
   location.assign(location.pathname);

@@ -4,6 +4,7 @@
 
 import { batch, signal } from '@preact/signals';
 import { call, open, Refused, type Method, type Reply, type Request } from '../api/link.ts';
+import { random } from '../api/session.ts';
 import { load, save } from './keep.ts';
 
 export interface Sending<M extends Method = Method> {
@@ -35,7 +36,7 @@ export async function restore(settle: typeof settled) {
 
 /** post does something as soon as possible, and is done when the server has acknowledged it. */
 export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, since?: number): Promise<Reply<M>> {
-  const sending = { id: crypto.randomUUID?.() ?? random(), method, request, at: Date.now(), since } as unknown as Sending;
+  const sending = { id: random(), method, request, at: Date.now(), since } as unknown as Sending;
   outbox.value = [...outbox.value, sending];
   void save(`outbox:${sending.id}`, sending);
   flush();
@@ -109,6 +110,3 @@ function refuse(sent: Sending, refused: Refused) {
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
 }
-
-/** random is for pages without TLS, where browsers have no randomUUID. */
-const random = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

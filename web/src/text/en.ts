@@ -57,6 +57,7 @@ export const en = {
   unblock: 'Unblock',
 
   // People
+  system: 'System',
   deletedAccount: 'Deleted account',
   profileOf: (name: string) => `Profile of ${name}`,
 

@@ -107,7 +107,7 @@ export const months = (n: number) => new Intl.NumberFormat(language.value, { sty
 export const moment = (at: number) => `${date(at)}, ${clock(at)}`;
 
 /** list joins names as the language does: a, b and c. */
-export const list = (names: string[]) => new Intl.ListFormat(language.value, { type: 'conjunction' }).format(names);
+export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') => new Intl.ListFormat(language.value, { type }).format(names);
 
 /** bytes says how much that is. */
 export function bytes(n: number): string {

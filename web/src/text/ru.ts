@@ -54,6 +54,7 @@ export const ru: Text = {
   clear: 'Удалить все сообщения',
   block: 'Заблокировать',
   unblock: 'Разблокировать',
+  system: 'Система',
   deletedAccount: 'Удалённая учётная запись',
   profileOf: (name) => `Профиль: ${name}`,
   chooseChat: 'Выберите чат',

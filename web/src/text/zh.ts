@@ -54,6 +54,7 @@ export const zh: Text = {
   clear: '删除所有消息',
   block: '屏蔽',
   unblock: '取消屏蔽',
+  system: '系统',
   deletedAccount: '已注销的账号',
   profileOf: (name) => `${name}的资料`,
   chooseChat: '请选择一个聊天',

@@ -183,6 +183,7 @@ export const en = {
   noWayBack: 'It happens at once, and nobody can bring it back. To keep something, get a copy first.',
   backFor: (time: string) => `You can take it back for ${time}. Until then you cannot use your account.`,
   typeYourId: (id: string) => `Type your user id to confirm: ${id}`,
+  suspended: 'This account is suspended',
   accountEnds: 'You have deleted your account',
   accountEndsSays: (when: string) => `Everything is deleted then: ${when}. Until then you can keep it.`,
   keepAccount: 'Keep my account',

@@ -185,6 +185,7 @@ export const zh: Words = {
   noWayBack: '立即生效，任何人都无法恢复。如果想保留内容，请先获取副本。',
   backFor: (time: string) => `你可以在 ${time}内撤回。在此期间无法使用账号。`,
   typeYourId: (id: string) => `请输入你的用户 ID 以确认：${id}`,
+  suspended: '此账号已被停用',
   accountEnds: '你已注销账号',
   accountEndsSays: (when: string) => `所有内容将在此时删除：${when}。在此之前你可以保留账号。`,
   keepAccount: '保留我的账号',

@@ -16,8 +16,8 @@ export const en = {
   wasDeleted: 'Your account was deleted',
   wasDeletedSays: 'Nothing of you is left on this device. The server deletes the rest within a minute.',
   ended: {
-    signedOut: { title: 'This device was signed out', says: 'It was done on another of your devices. With a new link you go on where you were.', link: true },
-    expired: { title: 'Sign in again', says: 'Your last sign-in has reached its end. With a new link you go on where you were.', link: true },
+    signedOut: { title: 'This device was signed out', says: 'Sign in again to go on where you were.', link: true },
+    expired: { title: 'Sign in again', says: 'Your last sign-in has reached its end. Afterwards you go on where you were.', link: true },
     invalid: { title: 'This link does not work', says: 'This server does not accept it. Ask for a new one.', link: true },
     replaced: { title: 'Kith is open elsewhere', says: 'You have opened it in many newer windows, so this one was disconnected.', link: false },
     exposed: { title: 'This address is not encrypted', says: 'Others on the network could read your messages. Open the address that begins with https.', link: false },
@@ -32,7 +32,7 @@ export const en = {
   allSettings: 'All settings',
   backToSettings: 'Back to settings',
   settingsPages: {
-    profile: 'Profile', privacy: 'Privacy', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', terms: 'About your data',
+    profile: 'Profile', privacy: 'Privacy', security: 'Security', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', terms: 'About your data',
   },
   onThisDevice: 'This applies to this device.',
   howYouLook: 'How you look to others',

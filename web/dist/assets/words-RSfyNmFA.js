@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-BkIs9Rot.js","assets/plural-CcOna1EY.js"])))=>i.map(i=>d[i]);
-import{i as e,x as t}from"./icons-SX3HZOPs.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-DuA0BjX2.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-BkIs9Rot.js`);return{ru:e}},__vite__mapDeps([0,1]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-MzU5SsDu.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};

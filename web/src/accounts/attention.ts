@@ -1,0 +1,67 @@
+// What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
+// unusual sign-in, a reset of their second password.
+
+import { installation, knock } from '../api/door.ts';
+import { call } from '../api/link.ts';
+import type { UnusualSignIn } from '../api/types.gen.ts';
+import { closeSheet } from '../look/sheet.tsx';
+import { go, toSettings } from '../route.ts';
+import { moment, t } from '../text/all.ts';
+import { add, failed } from './changes.ts';
+import { linkIn, newcomer } from './own.ts';
+import { fromProvider } from './proofs.ts';
+import { inSheet } from './step.tsx';
+import { say } from './words.ts';
+
+/** said has the warnings of this visit. One that was closed without an answer comes again at the next. */
+const said = new Set<unknown>();
+const news = (about: unknown) => about && !said.has(about) && said.add(about);
+
+export function attend() {
+  const [returned, link] = [fromProvider(), linkIn(location.hash)];
+  if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
+  else if (link) approve(link).catch(failed);
+  else if (location.hash === newcomer) askName().catch(failed);
+  else void call('Credentials.List', {}).then(({ unusual = [], reset_at }) => { // What the device has kept may be settled.
+    const stranger = unusual.find((u) => news(u.entry!.at));
+    if (stranger) warn(stranger);
+    else if (news(reset_at)) warnOfReset(reset_at!);
+  }, () => {});
+}
+
+async function askName() {
+  location.replace('#/');
+  const save = async (first_name: string, username?: string) => {
+    await call('Profiles.Change', { first_name });
+    if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
+    closeSheet();
+  };
+  const named = (await call('Credentials.List', {})).credentials?.[0]?.way === 'PASSWORD'; // They have signed up with a username.
+  inSheet({ title: say.welcome, says: named ? '' : say.welcomeSays, fields: named ? [[say.yourName, 'text']] : [[say.yourName, 'text'], [say.usernameIfWanted, 'optional']], main: [t.continue, save] });
+}
+
+async function approve(link: string) {
+  location.replace(toSettings('devices'));
+  const { challenge, device, network, nearby } = await knock('Credentials.ShowLink', { link });
+  inSheet({
+    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}`,
+    main: [say.signItIn, () => add({ proof: { challenge } })], others: [[t.cancel, closeSheet]],
+  });
+}
+
+function warn({ device_id, entry = {} }: UnusualSignIn) {
+  const end = async () => {
+    await call('Credentials.Recognize', { device_id, stranger: true });
+    go(toSettings('security'));
+    inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet]] });
+  };
+  inSheet({
+    title: say.wasItYou, says: `${say.wasItYouSays}\n\n${[entry.detail, entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
+    main: [say.notMe, end, 'bad'], others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
+  });
+}
+
+const warnOfReset = (at: number) => inSheet({
+  title: say.resetBegun, says: say.resetWarning(moment(at)),
+  main: [say.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'], others: [[say.itWasMe, closeSheet]],
+});

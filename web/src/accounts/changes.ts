@@ -1,0 +1,67 @@
+// Adding and removing ways to sign in. Each change may first ask the person to confirm who they are.
+
+import { installation, knock } from '../api/door.ts';
+import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.gen.ts';
+import { closeSheet } from '../look/sheet.tsx';
+import { me, ownName, person } from '../store/state.ts';
+import { moment, t } from '../text/all.ts';
+import { byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, providers, toProvider } from './proofs.ts';
+import { inSheet, why, type Button } from './step.tsx';
+import { say } from './words.ts';
+
+export type Way = keyof typeof say.ways;
+
+export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
+
+export const add = (request: AddCredentialRequest) => knock('Credentials.Add', { ...request, installation: installation() }).then(closeSheet);
+
+/** confirmed does something as soon as this device may. */
+export const confirmed = (then: () => unknown) => void knock('Credentials.List', {}).then(({ confirmed: may, trusted_at, credentials = [] }) => {
+  if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet]] });
+  return may ? then() : confirm(credentials, then);
+}).catch(failed);
+
+function confirm(all: CredentialItem[], then: () => unknown) {
+  const has = (way: Way) => all.find((c) => c.way === way);
+  const use = (proof: Proof) => knock('Credentials.Confirm', { proof, installation: installation() }).then(then);
+  const second = has('SECOND_PASSWORD');
+  const password = second ?? has('PASSWORD');
+  const addresses = second ? [has('RECOVERY_MAIL')] : [has('MAIL'), has('PHONE')];
+  const linked = second ? [] : providers().filter((p) => all.some((c) => c.way === 'PROVIDER' && c.label === p.title));
+  const reset = () => inSheet({ title: say.forgotten, says: say.forgottenSays, main: [say.reset, () => { closeSheet(); return knock('Credentials.SetReset', { wanted: true }).catch(failed); }] });
+  inSheet({
+    title: say.confirm, says: say.confirmSays,
+    fields: password && [[say.ways[password.way as Way], 'password']], main: password && [t.continue, (answer) => use({ answer })],
+    others: [
+      has('PASSKEY') && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())],
+      ...addresses.map((c): Button | undefined => c && [say.codeTo(c.label!), () => byKnownAddress(inSheet, c.label!, use)]),
+      ...linked.map((p): Button => [say.continueWith(p.title!), () => toProvider(p.provider, 'Credentials.Confirm')]),
+      second && [say.forgotten, reset, 'plain'],
+    ],
+  });
+}
+
+/** set asks for a new credential of a kind. */
+export async function set(way: Way) {
+  const title = say.ways[way];
+  const second = way === 'SECOND_PASSWORD';
+  if (way === 'PASSKEY') {
+    const { model, os } = installation();
+    return add({ proof: await newPasskey(ownName(person(me.value))), label: os ? t.modelOn(model!, os) : model });
+  }
+  if (way === 'PASSWORD' || second) {
+    return inSheet({
+      title, says: say.passwordSays, fields: second ? [[say.newPassword, 'newPassword'], [say.hint, 'optional']] : [[say.newPassword, 'newPassword']],
+      main: [say.save, (password, hint) => knock('Credentials.SetPassword', { password, second, hint }).then(closeSheet)],
+    });
+  }
+  return inSheet({
+    title, says: say.addressSays, fields: [[title, 'name']],
+    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => add({ proof, recovery: way === 'RECOVERY_MAIL' }))],
+  });
+}
+
+export const remove = ({ id, way, label }: CredentialItem) => inSheet({
+  title: say.removeIt, says: [say.ways[way as Way], label].filter(Boolean).join(': '),
+  main: [say.remove, () => knock('Credentials.Remove', { id }).then(closeSheet), 'bad'], others: [[t.cancel, closeSheet]],
+});

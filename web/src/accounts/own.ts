@@ -1,0 +1,24 @@
+// How the person signs in. Each device watches it, because it has to warn them of a stranger.
+
+import { effect } from '@preact/signals';
+import { open } from '../api/link.ts';
+import type { ListCredentialsResponse } from '../api/types.gen.ts';
+import { route } from '../route.ts';
+import { mine } from '../store/mine.ts';
+
+export const own = mine<ListCredentialsResponse>({
+  key: 'credentials', first: {}, events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
+  ask: (call) => call('Credentials.List', {}),
+  after: (there) => there,
+});
+
+/** newcomer is the address of somebody who has just signed up. It outlasts what a tenant asks them first. */
+export const newcomer = '#/welcome';
+
+/** linkIn returns the ticket if an address is that of a QR code. */
+export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
+
+effect(() => {
+  const asked = route.value && (location.hash === newcomer || linkIn(location.hash) || location.search.includes('state='));
+  if ((own.value.unusual || own.value.reset_at || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
+});

@@ -1,0 +1,72 @@
+// Each way to show who one is ends in a Proof, whether it is for signing in or for a change.
+
+import { signal } from '@preact/signals';
+import { installation, knock } from '../api/door.ts';
+import type { Proof, SignInWaysResponse } from '../api/types.gen.ts';
+import { language, t } from '../text/all.ts';
+import type { Show, Step } from './step.tsx';
+import { say } from './words.ts';
+
+/** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
+export const ways = signal<SignInWaysResponse | undefined>(undefined);
+
+export const askWays = () => void knock('SignIn.Ways', {}).then((w) => { ways.value = w; }, () => { ways.value ??= {}; });
+
+/** Passkeys and providers know the server by one address. */
+const home = () => ways.value?.url === location.origin;
+export const providers = () => (home() && ways.value?.providers) || [];
+export const hasPasskeys = () => Boolean(home() && ways.value?.passkeys && globalThis.PublicKeyCredential?.parseRequestOptionsFromJSON);
+
+export type Use = (proof: Proof) => unknown;
+
+/** byCode sends a code, and asks for it. */
+export async function byCode(show: Show, to: string, use: Use, others: Step['others'] = [], call = false) {
+  const { challenge, caller } = await knock('SignIn.SendCode', { installation: installation(), to, call, language: language.value });
+  const { codes, call: calls } = ways.value ?? {};
+  show({
+    title: say.enterCode, says: caller ? say.weCall(to, caller) : say.codeSent(to), fields: [[say.code, 'code']],
+    main: [t.continue, (answer) => use({ challenge, answer })],
+    others: [
+      codes && [say.showCodes, () => window.open(codes), 'plain'],
+      [say.sendAgain, () => byCode(show, to, use, others), 'plain'],
+      calls && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, true), 'plain'],
+      ...others,
+    ],
+  });
+}
+
+/** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
+export const byKnownAddress = (show: Show, label: string, use: Use, others?: Step['others']) => show({
+  title: say.codeTo(label), says: say.typeItWhole, fields: [[label.includes('@') ? say.ways.MAIL : say.ways.PHONE, 'name']],
+  main: [say.sendCode, (to) => byCode(show, to, use, others)], others,
+});
+
+export async function byPasskey(): Promise<Proof> {
+  const { challenge, options } = await knock('SignIn.UsePasskey', { installation: installation() });
+  return { challenge, answer: JSON.stringify(await navigator.credentials.get({ publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(JSON.parse(options!)) })) };
+}
+
+export async function newPasskey(name: string): Promise<Proof> {
+  const { challenge, options } = await knock('Credentials.NewPasskey', { name });
+  return { challenge, answer: JSON.stringify(await navigator.credentials.create({ publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(JSON.parse(options!)) })) };
+}
+
+const away = 'kith-provider';
+type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm';
+
+/** toProvider leaves the page. fromProvider goes on when the person is back. */
+export async function toProvider(provider: string | undefined, method: Errand) {
+  const { challenge, url } = await knock('SignIn.UseProvider', { installation: installation(), provider });
+  sessionStorage.setItem(away, JSON.stringify({ challenge, method, back: location.hash }));
+  location.assign(url!);
+}
+
+export function fromProvider(): { method: Errand; proof: Proof } | undefined {
+  if (!location.search.includes('state=')) return undefined;
+  const answer = location.href;
+  const { challenge, method, back = '' } = JSON.parse(sessionStorage.getItem(away) ?? '{}');
+  sessionStorage.removeItem(away);
+  history.replaceState(null, '', location.pathname);
+  if (back) location.replace(back);
+  return challenge && { method, proof: { challenge, answer } };
+}

@@ -1,0 +1,72 @@
+// Signing in and changing how are a few questions, one after the other. A Step is one of them, on a page
+// of its own or in a sheet.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { Refused } from '../api/link.ts';
+import { openSheet, Sheet } from '../look/sheet.tsx';
+import { t } from '../text/all.ts';
+import { say } from './words.ts';
+
+const kinds = {
+  name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
+  code: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', class: 'digits', required: true },
+  password: { type: 'password', autocomplete: 'current-password', required: true },
+  newPassword: { type: 'password', autocomplete: 'new-password', minLength: 8, required: true },
+  text: { type: 'text', autocomplete: 'off', required: true },
+  optional: { type: 'text', autocomplete: 'off', autocapitalize: 'off' },
+} satisfies Record<string, JSX.IntrinsicElements['input']>;
+
+/** An Act gets what is in the fields. If it throws, the step stays and says why. */
+export type Act = (...values: string[]) => unknown;
+export type Button = [name: string, act: Act, look?: 'bad' | 'plain'];
+
+export interface Step {
+  title: string;
+  says?: string;
+  shows?: ComponentChildren;
+  fields?: [name: string, kind: keyof typeof kinds][];
+  main?: Button;
+  others?: (Button | false | undefined | '')[];
+}
+
+export type Show = (step: Step) => void;
+
+export const inSheet: Show = (step) => openSheet(() => <Sheet title={step.title}><Form step={step} /></Sheet>);
+
+/** why is the server's sentence, but in the person's language where that says as much. */
+export function why(no: unknown): string {
+  if (!(no instanceof Refused)) return say.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
+  const wrong = { 'this code is not right': say.wrongCode, 'this password is not right': say.wrongPassword }[no.message];
+  return wrong ?? { lost: t.notLoadedWhy, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}.`;
+}
+
+export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
+  const form = useRef<HTMLFormElement>(null);
+  const busy = useSignal(false);
+  const refused = useSignal('');
+  const inputs = () => [...form.current?.querySelectorAll('input') ?? []];
+  useEffect(() => inputs()[0]?.focus(), []);
+  const run = async (act?: Act) => {
+    if (busy.value) return;
+    [busy.value, refused.value] = [true, ''];
+    try {
+      await act?.(...inputs().map((i) => (i.type === 'password' ? i.value : i.value.trim())));
+    } catch (no) {
+      refused.value = why(no);
+      inputs()[0]?.select();
+    }
+    busy.value = false;
+  };
+  return (
+    <form class="step" ref={form} aria-busy={busy.value} onSubmit={(e) => { e.preventDefault(); void run(main?.[1]); }}>
+      {says && <p class="soft">{says}</p>}
+      {shows}
+      {fields.map(([name, kind]) => <label class="field" key={name}><input {...kinds[kind]} placeholder={name} aria-label={name} /></label>)}
+      <p class="small wrong" role="alert">{refused.value}</p>
+      {main && <button class={`button ${main[2] ?? 'main'}`}>{main[0]}</button>}
+      {others.map((b) => b && <button type="button" key={b[0]} class={`button ${b[2] ?? ''}`} onClick={() => void run(b[1])}>{b[0]}</button>)}
+    </form>
+  );
+}

@@ -1,0 +1,128 @@
+// The first visit: one field and one button. Whoever has no account yet gets one on the same way.
+
+import { signal, useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { encode } from 'uqr';
+import { installation, knock, take } from '../api/door.ts';
+import type { Refused } from '../api/link.ts';
+import { forget, keep, random, type Session } from '../api/session.ts';
+import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
+import { list, moment, t } from '../text/all.ts';
+import { newcomer } from './own.ts';
+import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
+import { Form, why, type Button, type Step } from './step.tsx';
+import { say } from './words.ts';
+
+/** now is the step after the first one. */
+const now = signal<Step | undefined>(undefined);
+const show = (step?: Step) => { now.value = step; };
+const back = (): Button => [say.back, () => show(), 'plain'];
+const failed = (no: unknown) => show({ title: say.notSignedIn, says: why(no), others: [back()] });
+
+const signedIn = signal<Session | undefined>(undefined);
+
+export function Welcome({ title, says, enter }: { title: string; says: string; enter: (who: Session) => void }) {
+  useEffect(() => {
+    const returned = fromProvider();
+    if (returned?.method === 'SignIn.Finish') finish({ proof: returned.proof }).catch(failed);
+    return signedIn.subscribe((who) => {
+      if (!who) return;
+      signedIn.value = now.value = undefined;
+      enter(who);
+    });
+  }, []);
+  const step = now.value ?? first(title, says);
+  return <><h1>{step.title}</h1><Form key={now.value} step={step} /></>;
+}
+
+function first(title: string, says: string): Step {
+  const { mail, sms, password_sign_up } = ways.value!;
+  const onward = (name: string) => {
+    if ((signedIn.value = keep(name))) return undefined; // It is a sign-in link.
+    const coded = /.@/.test(name) ? mail : /^[+\d]/.test(name) && sms;
+    return coded ? byCode(show, name, (proof) => finish({ proof }), [back()]) : password(name);
+  };
+  return {
+    title, says: says || (mail || sms ? say.signInOrUp : ''), fields: [[names(), 'name']], main: [t.continue, onward],
+    others: [
+      hasPasskeys() && [say.usePasskey, async () => finish({ proof: await byPasskey() })],
+      ...providers().map((p): Button => [say.continueWith(p.title!), () => { forget(); return toProvider(p.provider, 'SignIn.Finish'); }]),
+      [say.useOtherDevice, () => show({ title: say.scan, says: say.scanSays, shows: <Code />, others: [back()] }), 'plain'],
+      (mail || sms) && [say.usePassword, password, 'plain'],
+      password_sign_up && [say.signUpByName, signUp, 'plain'],
+    ],
+  };
+}
+
+function names() {
+  const all = list([ways.value!.mail && say.mail, ways.value!.sms && say.phone, say.username].filter(Boolean) as string[], 'disjunction');
+  return all.charAt(0).toUpperCase() + all.slice(1);
+}
+
+const password = (known: string) => show({
+  title: say.enterPassword, says: known, fields: known ? [[say.ways.PASSWORD, 'password']] : [[names(), 'name'], [say.ways.PASSWORD, 'password']],
+  main: [say.signIn, (...typed) => finish({ proof: { name: known || typed[0], answer: typed.at(-1) } })], others: [back()],
+});
+
+function signUp() {
+  const request_id = random();
+  show({
+    title: say.newAccount, says: say.newAccountSays, fields: [[say.chooseUsername, 'name'], [say.ways.PASSWORD, 'newPassword']],
+    main: [say.signUp, (name, answer) => finish({ proof: { name, answer }, sign_up: true, request_id })], others: [back()],
+  });
+}
+
+/** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
+async function finish(request: FinishSignInRequest): Promise<string | undefined> {
+  const { tokens, created, second_factor, dormant, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
+  if (created) location.replace(newcomer);
+  if (tokens) signedIn.value = take(tokens);
+  else if (dormant) {
+    show({
+      title: say.dormant, says: say.dormantSays,
+      others: [[say.accountIsMine, () => (second_factor ? second(second_factor) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
+    });
+  } else if (second_factor) second(second_factor);
+  return link;
+}
+
+function second({ ticket, hint, recovery, passkey }: SecondFactor) {
+  const use = (proof: Proof) => finish({ ticket, proof });
+  const reset = async () => {
+    const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
+    show({ title: say.resetBegun, says: (number_only ? say.numberFreeAt : say.resetAt)(moment(reset_at!)), others: [back()] });
+  };
+  const forgotten = () => show({
+    title: say.forgotten, says: say.forgottenSays,
+    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()])], [say.reset, reset], back()],
+  });
+  show({
+    title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],
+    others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], back()],
+  });
+}
+
+/** The server is asked every two seconds. A camera needs a picture that stands still, so only each fifth link is drawn. */
+const [askEvery, drawEach] = [2000, 5];
+
+/** Code is a QR code, until another device has approved it. */
+function Code() {
+  const link = useSignal('');
+  useEffect(() => {
+    let shown = true;
+    const wait = async () => {
+      const { challenge } = await knock('SignIn.UseLink', { installation: installation() });
+      for (let n = 0; shown; n++) {
+        const next = await finish({ proof: { challenge } }).catch((no: Refused) => { if (no.passing) return link.value; throw no; });
+        if (n % drawEach === 0 && next) link.value = next;
+        await new Promise((resolve) => setTimeout(resolve, askEvery));
+      }
+    };
+    wait().catch((no) => shown && failed(no));
+    return () => { shown = false; };
+  }, []);
+  if (!link.value) return <div class="qr" />;
+  const { data, size } = encode(link.value, { border: 4 });
+  const dots = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
+  return <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={say.qrCode}><path d={dots} /></svg>;
+}

@@ -1,0 +1,243 @@
+// People sign up and in. Each story has a server of its own, with accounts.
+
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import jsQR from 'jsqr';
+import { axe, barriers } from './access.test.mjs';
+import { mailServer, provider } from './outside.mjs';
+import { Server } from './server.mjs';
+import { story } from './story.mjs';
+import { shared, until } from './world.mjs';
+
+const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
+const address = 'ann@example.org';
+
+function withAccounts(claim, settings, tell) {
+  story(claim, async () => {
+    const [mail, corp] = await Promise.all([mailServer(), provider()]);
+    const server = await Server.start(...[
+      'accounts=kith', `sign_in.mail.server=127.0.0.1:${mail.port}`, 'sign_in.mail.from=Kith <codes@example.org>', ...settings,
+      ...[`issuer=${corp.issuer}`, 'title=Harbour ID', 'client_id=kith', 'client_secret=shared'].map((s) => `sign_in.providers.corp.${s}`),
+    ].map((s) => `tenants.demo.${s}`));
+    const [url, devices] = [`http://localhost:${server.port}`, []];
+    const device = async (view) => {
+      devices.push(Object.assign(new Device(), { url, mail }));
+      return devices.at(-1).open(view);
+    };
+    try {
+      await tell({ server, device, openProvider: () => corp.serves(url) });
+      assert.deepEqual(devices.flatMap((d) => d.errors), []);
+    } catch (cause) {
+      throw new Error(`the devices show:\n${(await Promise.all(devices.map((d) => d.page.locator('body').ariaSnapshot().catch(String)))).join('\n\n')}`, { cause });
+    } finally {
+      await Promise.all([...devices.map((d) => d.context.close()), mail.stop(), corp.stop()]);
+      await server.stop();
+    }
+  });
+}
+
+class Device {
+  errors = [];
+
+  async open(view) {
+    this.context = await shared.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', reducedMotion: 'reduce', ...view });
+    this.context.setDefaultTimeout(40_000);
+    this.context.on('weberror', (e) => this.errors.push(String(e.error().stack)));
+    this.page = await this.context.newPage();
+    await this.page.goto(this.url);
+    return this;
+  }
+
+  press(name) { return this.page.getByRole('button', { name, exact: true }).last().click(); }
+  sees(text) { return this.page.getByText(text).first().waitFor(); }
+  goes(to) { return this.page.evaluate((hash) => { location.hash = hash; }, to); }
+  done() { return this.page.getByRole('dialog').waitFor({ state: 'detached' }); }
+
+  async enters(fields) {
+    for (const [name, text] of Object.entries(fields)) await this.page.getByPlaceholder(name, { exact: true }).fill(text);
+    await this.page.keyboard.press('Enter');
+  }
+
+  async byCode(field = 'Mail or username', to = address) {
+    await this.enters({ [field]: to });
+    await this.enters({ 'Six digits': await this.mail.code(to) });
+  }
+
+  async namesHerself() {
+    await this.enters({ 'Your name': 'Ann' });
+    await this.done();
+  }
+
+  async isAnn() {
+    await this.page.getByRole('navigation', { name: 'Kith' }).waitFor();
+    await this.goes('#/settings');
+    await this.page.getByRole('complementary', { name: 'Settings' }).getByText('Ann', { exact: true }).waitFor();
+  }
+
+  async signsOut() {
+    await this.goes('#/settings');
+    await this.press('Sign out');
+    await this.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
+    await this.sees('Sign in, or begin');
+  }
+
+  /** looksAt checks the screen with a text for barriers. */
+  async looksAt(text) {
+    await this.sees(text);
+    await this.page.mouse.move(0, 0);
+    if (process.env.PICTURES) await this.page.screenshot({ path: `${process.env.PICTURES}/account-${text.replaceAll(/\W+/g, '-')}.png` });
+    await this.page.evaluate(await readFile(axe, 'utf8'));
+    await until([], () => this.page.evaluate(barriers));
+  }
+
+  /** scanned returns what a camera reads on the screen. */
+  async scanned() {
+    const picture = await this.page.getByRole('img', { name: 'QR code' }).screenshot();
+    const [dots, width, height] = await this.page.evaluate(async (bytes) => {
+      const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
+      const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
+      canvas.drawImage(image, 0, 0);
+      return [canvas.getImageData(0, 0, image.width, image.height).data.join(), image.width, image.height];
+    }, [...picture]);
+    return jsQR(Uint8ClampedArray.from(dots.split(',')), width, height).data;
+  }
+}
+
+withAccounts('an account begins with a mail, gets a passkey and a second device, and outlives the first', [], async ({ device }) => {
+  const first = await device(phone);
+  await first.looksAt('Sign in, or begin');
+  await first.enters({ 'Mail or username': address });
+  await first.enters({ 'Six digits': '12345' });
+  await first.looksAt('This code is not right');
+  await first.enters({ 'Six digits': await first.mail.code(address) });
+  await first.looksAt('What should people call you');
+  await first.namesHerself();
+
+  const browser = await first.context.newCDPSession(first.page);
+  await browser.send('WebAuthn.enable');
+  await browser.send('WebAuthn.addVirtualAuthenticator', { options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true } });
+  await first.goes('#/settings/security');
+  await first.press('Add New passkey');
+  await first.looksAt('Chrome on Linux');
+  await first.signsOut();
+  await first.press('Use a passkey');
+  await first.isAnn();
+  assert.deepEqual((await first.context.cookies()).map((c) => c.httpOnly), [true]);
+
+  const second = await device();
+  await second.press('Use a QR code');
+  await second.page.getByRole('img', { name: 'QR code' }).waitFor();
+  await second.looksAt('Scan this code');
+  await first.page.goto(await second.scanned());
+  await first.looksAt('in your network');
+  await first.press('Sign it in');
+  await second.isAnn();
+
+  await second.goes('#/settings/devices');
+  await second.sees('Other devices');
+  await second.press('Sign out Chrome on Linux');
+  await second.press('Sign out');
+  await first.looksAt('This device was signed out');
+  await second.goes('#/settings/security');
+  await second.press('Remove Passkey');
+  await second.looksAt('Confirm that it is you');
+  await second.press('A code to a…@example.org');
+  await second.byCode('Mail address');
+  await second.press('Remove');
+  await second.done();
+  await second.looksAt('Removed');
+  await first.press('Use a passkey');
+  await first.sees('This passkey does not work here');
+});
+
+withAccounts('an account warns of a stranger, and a second password keeps them out', [], async ({ device }) => {
+  const [ann, other] = [await device(), await device(phone)];
+  await ann.byCode();
+  await ann.namesHerself();
+  await other.byCode();
+  await ann.looksAt('Was this you');
+  await ann.press('No, sign it out');
+  await other.sees('This device was signed out');
+  await ann.sees('add a second password');
+  await ann.page.keyboard.press('Escape');
+  await ann.press('Add Second password');
+  await ann.enters({ 'New password': 'correct horse', 'A hint, if you like': 'stable' });
+  await ann.press('Add Recovery address');
+  await ann.byCode('Recovery address', 'spare@example.org');
+  await ann.done();
+
+  await other.byCode();
+  await other.looksAt('Your hint: stable');
+  await other.press('Forgotten it?');
+  await other.press('Begin a reset');
+  await ann.press('Stop the reset');
+  await ann.sees('Reset stopped');
+  await other.press('Back');
+  await other.byCode();
+  await other.press('Forgotten it?');
+  await other.press('A code to s…@example.org');
+  await other.byCode('Mail address', 'spare@example.org');
+  await other.isAnn();
+  await ann.press('It was me');
+  await ann.done();
+});
+
+withAccounts('an account with a password is linked to another service, and opened by it', [], async ({ device, openProvider }) => {
+  openProvider();
+  const ann = await device();
+  await ann.context.route(/fonts\.googleapis/, (r) => r.abort()); // The provider's page asks for a font.
+  await ann.press('Sign up with only a username');
+  await ann.enters({ Username: 'gardener', Password: 'correct horse' });
+  await ann.namesHerself();
+  await ann.goes('#/settings/security');
+  await ann.press('Add Harbour ID');
+  await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
+  await ann.press('Continue');
+  await ann.sees('Another service');
+  await ann.signsOut();
+  await ann.press('Continue with Harbour ID');
+  await ann.isAnn();
+  assert.equal(new URL(ann.page.url()).search, '');
+  await ann.signsOut();
+  await ann.enters({ 'Mail or username': 'gardener' });
+  await ann.enters({ Password: 'correct horse' });
+  await ann.isAnn();
+});
+
+withAccounts('an account stays signed in with two tabs and lost replies', ['policy.access_token_life=3s'], async ({ device }) => {
+  const ann = await device({ serviceWorkers: 'block' });
+  await ann.byCode();
+  await ann.namesHerself();
+  const answers = [];
+  await ann.context.route('**/SignIn.Refresh', async (route) => {
+    if (answers.length % 3 !== 0) return route.continue();
+    const sent = route.request();
+    const { cookie } = await sent.allHeaders();
+    answers.push((await fetch(sent.url().replace('localhost', '127.0.0.1'), { method: 'POST', body: sent.postData(), headers: { cookie, 'Content-Type': 'application/json' } })).status);
+    return route.abort();
+  });
+  ann.context.on('response', (r) => { if (r.url().endsWith('Refresh')) answers.push(r.status()); });
+  await (await ann.context.newPage()).goto(ann.url);
+  await until(Array(6).fill(200), () => answers.slice(0, 6));
+  await ann.context.unrouteAll({ behavior: 'ignoreErrors' });
+  await ann.page.reload();
+  await ann.goes('#/settings/security');
+  await ann.sees('Signed in');
+});
+
+withAccounts('an account is made, told and suspended by the back end of an app', [], async ({ server, device }) => {
+  const key = server.operate('key', 'create', 'shop', '--scope=users,system,moderate');
+  await server.call(key, 'Users.Create', { user_id: 'dan' });
+  const { access_token } = await server.call(key, 'Users.Token', { user_id: 'dan', device_id: 'web' });
+  const { conversation_id } = await server.call(access_token, 'Groups.Create', { request_id: '1', name: 'Order 17' });
+  await server.call(access_token, 'Messages.Send', { conversation_id, content: { text: { text: 'Where is my parcel?' } } });
+  await server.call(key, 'Messages.Send', { conversation_id, content: { text: { text: 'Your parcel is on its way' } } });
+  const dan = await device();
+  await dan.enters({ 'Mail or username': access_token });
+  await dan.page.getByRole('link', { name: 'Order 17' }).click();
+  await dan.looksAt('System');
+  await dan.goes('#/settings/security');
+  await dan.sees('Users.Token · by “shop”');
+  await server.call(key, 'Users.Suspend', { user_id: 'dan', reason: 'Too many returns' });
+  await dan.looksAt('Too many returns');
+});
