@@ -50,7 +50,9 @@ fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
 	@scripts/fuzz $(or $(FUZZTIME),30s)
 
 bench:    ## where each microsecond of a message goes
-	$(GO) test ./bench -run '^$$' -bench . -benchmem -benchtime 400000x
+	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
+	$(GO) test ./bench -run '^$$' -bench 'Login|People|May' -benchtime 200x
+	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
 	@scripts/build
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo

@@ -401,7 +401,7 @@ type UserTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds. Default: access_token_life.
+	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds, at most a day. Default: access_token_life.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -992,7 +992,7 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12[\n" +
 	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x12a\n" +
 	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x12L\n" +
-	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x03\x12J\n" +
+	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12J\n" +
 	"\x03Act\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xee\x01\n" +
 	"\x04Keys\x12K\n" +
 	"\x06Create\x12\x19.kith.v1.CreateKeyRequest\x1a\x1a.kith.v1.CreateKeyResponse\"\n" +

@@ -895,6 +895,7 @@ type LookAtLoginResponse struct {
 	Credentials   []*Credential          `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
 	Known         bool                   `protobuf:"varint,2,opt,name=known,proto3" json:"known,omitempty"`     // The device.
 	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
+	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -946,6 +947,13 @@ func (x *LookAtLoginResponse) GetKnown() bool {
 func (x *LookAtLoginResponse) GetDormant() bool {
 	if x != nil {
 		return x.Dormant
+	}
+	return false
+}
+
+func (x *LookAtLoginResponse) GetExists() bool {
+	if x != nil {
+		return x.Exists
 	}
 	return false
 }
@@ -1306,6 +1314,7 @@ type KeepCredentialRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
 	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // As in HoldNameRequest.
+	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`  // The caller has shown the secret of their device, and not only its token.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1352,6 +1361,13 @@ func (x *KeepCredentialRequest) GetReplaces() string {
 		return x.Replaces
 	}
 	return ""
+}
+
+func (x *KeepCredentialRequest) GetPresent() bool {
+	if x != nil {
+		return x.Present
+	}
+	return false
 }
 
 type KeepCredentialResponse struct {
@@ -1470,6 +1486,86 @@ func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
+type MayRenameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Drops         string                 `protobuf:"bytes,1,opt,name=drops,proto3" json:"drops,omitempty"` // The username that they give up; empty: they take another one.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayRenameRequest) Reset() {
+	*x = MayRenameRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayRenameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayRenameRequest) ProtoMessage() {}
+
+func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
+func (*MayRenameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *MayRenameRequest) GetDrops() string {
+	if x != nil {
+		return x.Drops
+	}
+	return ""
+}
+
+type MayRenameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayRenameResponse) Reset() {
+	*x = MayRenameResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayRenameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayRenameResponse) ProtoMessage() {}
+
+func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
+func (*MayRenameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+}
+
 type AskResetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *Proved                `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -1479,7 +1575,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1587,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1600,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1524,7 +1620,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1632,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1645,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -1574,7 +1670,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1682,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1695,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 type EndResetResponse struct {
@@ -1610,7 +1706,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1718,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1731,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -1649,7 +1745,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1661,7 +1757,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1674,7 +1770,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -1702,7 +1798,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1810,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1823,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -1752,13 +1848,15 @@ type KnownDevice struct {
 	ConfirmedAt   int64                  `protobuf:"varint,3,opt,name=confirmed_at,json=confirmedAt,proto3" json:"confirmed_at,omitempty"`
 	TrustedAt     int64                  `protobuf:"varint,4,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"` // As in ListCredentialsResponse.
 	Unusual       *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
+	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
+	ApprovedBy    string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // The device that has read its QR code, and needs no warning.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +1868,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +1881,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -1821,17 +1919,32 @@ func (x *KnownDevice) GetUnusual() *SecurityEntry {
 	return nil
 }
 
+func (x *KnownDevice) GetAddedAt() int64 {
+	if x != nil {
+		return x.AddedAt
+	}
+	return 0
+}
+
+func (x *KnownDevice) GetApprovedBy() string {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return ""
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"`  // Unix milliseconds.
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // That has used it, if it was trusted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +1956,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +1969,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -1864,6 +1977,13 @@ func (x *UsedProof) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *UsedProof) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
 }
 
 type Attempts_Attempt struct {
@@ -1880,7 +2000,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +2012,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +2025,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2017,11 +2137,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
 	"\x13ReleaseNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"|\n" +
+	"\x12LookAtLoginRequest\"\x94\x01\n" +
 	"\x13LookAtLoginResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
-	"\adormant\x18\x03 \x01(\bR\adormant\"\xc8\x01\n" +
+	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
+	"\x06exists\x18\x04 \x01(\bR\x06exists\"\xc8\x01\n" +
 	"\fEnterRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
 	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
@@ -2044,14 +2165,18 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\">\n" +
 	"\x13ConfirmLoginRequest\x12'\n" +
 	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\"\x16\n" +
-	"\x14ConfirmLoginResponse\"\\\n" +
+	"\x14ConfirmLoginResponse\"v\n" +
 	"\x15KeepCredentialRequest\x12'\n" +
 	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\x12\x1a\n" +
-	"\breplaces\x18\x02 \x01(\tR\breplaces\"\x18\n" +
+	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
+	"\apresent\x18\x03 \x01(\bR\apresent\"\x18\n" +
 	"\x16KeepCredentialResponse\"+\n" +
 	"\x15LoseCredentialRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x18\n" +
-	"\x16LoseCredentialResponse\"8\n" +
+	"\x16LoseCredentialResponse\"(\n" +
+	"\x10MayRenameRequest\x12\x14\n" +
+	"\x05drops\x18\x01 \x01(\tR\x05drops\"\x13\n" +
+	"\x11MayRenameResponse\"8\n" +
 	"\x0fAskResetRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\"N\n" +
 	"\x10AskResetResponse\x12\x19\n" +
@@ -2073,16 +2198,20 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\banswered\x18\x06 \x01(\bR\banswered:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x9d\x02\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xdf\x02\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
 	"\fconfirmed_at\x18\x03 \x01(\x03R\vconfirmedAt\x12\x1d\n" +
 	"\n" +
 	"trusted_at\x18\x04 \x01(\x03R\ttrustedAt\x120\n" +
-	"\aunusual\x18\x05 \x01(\v2\x16.kith.v1.SecurityEntryR\aunusual:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"l\n" +
+	"\aunusual\x18\x05 \x01(\v2\x16.kith.v1.SecurityEntryR\aunusual\x12\x19\n" +
+	"\badded_at\x18\x06 \x01(\x03R\aaddedAt\x12%\n" +
+	"\vapproved_by\x18\a \x01(\tB\x04\xb0\xb5\x18\x01R\n" +
+	"approvedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\x89\t\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xdc\t\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -2098,7 +2227,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12S\n" +
 	"\x04Keep\x12\x1e.kith.v1.KeepCredentialRequest\x1a\x1f.kith.v1.KeepCredentialResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
-	"\x04Lose\x12\x1e.kith.v1.LoseCredentialRequest\x1a\x1f.kith.v1.LoseCredentialResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12K\n" +
+	"\x04Lose\x12\x1e.kith.v1.LoseCredentialRequest\x1a\x1f.kith.v1.LoseCredentialResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
+	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
 	"\bAskReset\x12\x18.kith.v1.AskResetRequest\x1a\x19.kith.v1.AskResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
@@ -2117,7 +2247,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2146,34 +2276,36 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*KeepCredentialResponse)(nil),  // 24: kith.v1.KeepCredentialResponse
 	(*LoseCredentialRequest)(nil),   // 25: kith.v1.LoseCredentialRequest
 	(*LoseCredentialResponse)(nil),  // 26: kith.v1.LoseCredentialResponse
-	(*AskResetRequest)(nil),         // 27: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 28: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 29: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 30: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 31: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 32: kith.v1.CredentialHolder
-	(*KnownDevice)(nil),             // 33: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 34: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 35: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 36: kith.v1.Credential
-	(Credential_Way)(0),             // 37: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 38: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 39: kith.v1.SecurityEntry
+	(*MayRenameRequest)(nil),        // 27: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 28: kith.v1.MayRenameResponse
+	(*AskResetRequest)(nil),         // 29: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 30: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 31: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 32: kith.v1.EndResetResponse
+	(*Attempts)(nil),                // 33: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 34: kith.v1.CredentialHolder
+	(*KnownDevice)(nil),             // 35: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 36: kith.v1.UsedProof
+	(*Attempts_Attempt)(nil),        // 37: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 38: kith.v1.Credential
+	(Credential_Way)(0),             // 39: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 40: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 41: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	36, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	38, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	37, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	36, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	39, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	38, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
 	1,  // 5: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 6: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	38, // 7: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	40, // 7: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 8: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 9: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 10: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	35, // 11: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	39, // 12: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	37, // 11: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	41, // 12: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	3,  // 13: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 14: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 15: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
@@ -2186,24 +2318,26 @@ var file_actors_feature_signin_logins_proto_depIdxs = []int32{
 	21, // 22: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
 	23, // 23: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
 	25, // 24: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	27, // 25: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	29, // 26: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 27: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 28: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 29: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 30: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 31: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 32: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 33: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	18, // 34: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	20, // 35: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	22, // 36: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	24, // 37: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	26, // 38: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	28, // 39: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	30, // 40: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	27, // [27:41] is the sub-list for method output_type
-	13, // [13:27] is the sub-list for method input_type
+	27, // 25: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	29, // 26: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	31, // 27: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	4,  // 28: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 29: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 30: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 31: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 32: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 33: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 34: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	18, // 35: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	20, // 36: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	22, // 37: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	24, // 38: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	26, // 39: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	28, // 40: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	30, // 41: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	32, // 42: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	28, // [28:43] is the sub-list for method output_type
+	13, // [13:28] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -2223,7 +2357,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

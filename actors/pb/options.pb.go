@@ -193,10 +193,11 @@ type Op_Scope int32
 const (
 	Op_SCOPE_UNSPECIFIED Op_Scope = 0
 	Op_READ              Op_Scope = 1 // Read what a user can read.
-	Op_WRITE             Op_Scope = 2 // Do what a user can do, except what USERS allows.
-	Op_USERS             Op_Scope = 3 // Create, rename, sign out and delete users, and change how they sign in.
+	Op_WRITE             Op_Scope = 2 // Do what a user can do, except what USERS and SIGN_IN allow.
+	Op_USERS             Op_Scope = 3 // Create, rename, sign out and delete users.
 	Op_SYSTEM            Op_Scope = 4 // Send messages as the system.
 	Op_MODERATE          Op_Scope = 5 // Delete messages, remove members, suspend and mark people.
+	Op_SIGN_IN           Op_Scope = 6 // Set credentials and issue tokens. That opens every account, also after the key has ended.
 )
 
 // Enum value maps for Op_Scope.
@@ -208,6 +209,7 @@ var (
 		3: "USERS",
 		4: "SYSTEM",
 		5: "MODERATE",
+		6: "SIGN_IN",
 	}
 	Op_Scope_value = map[string]int32{
 		"SCOPE_UNSPECIFIED": 0,
@@ -216,6 +218,7 @@ var (
 		"USERS":             3,
 		"SYSTEM":            4,
 		"MODERATE":          5,
+		"SIGN_IN":           6,
 	}
 )
 
@@ -865,7 +868,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xea\x03\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf7\x03\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -882,7 +885,7 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\agateway\x18\f \x01(\bR\agateway\x12\x12\n" +
 	"\x04open\x18\r \x01(\bR\x04open\x12.\n" +
 	"\tas_tenant\x18\x0e \x01(\x0e2\x11.kith.v1.Op.ScopeR\basTenant\x12*\n" +
-	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\"X\n" +
+	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +
@@ -890,7 +893,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x05USERS\x10\x03\x12\n" +
 	"\n" +
 	"\x06SYSTEM\x10\x04\x12\f\n" +
-	"\bMODERATE\x10\x05\"_\n" +
+	"\bMODERATE\x10\x05\x12\v\n" +
+	"\aSIGN_IN\x10\x06\"_\n" +
 	"\tEventType\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12$\n" +
 	"\x05class\x18\x02 \x01(\x0e2\x0e.kith.v1.ClassR\x05class\x12\x14\n" +

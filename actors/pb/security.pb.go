@@ -232,7 +232,7 @@ type Credential struct {
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Label         string `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`                     // What its owner recognizes it by: "a…@example.org", or the hint of a password.
 	AddedAt       int64  `protobuf:"varint,4,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // Unix milliseconds.
-	Verifier      string `protobuf:"bytes,5,opt,name=verifier,proto3" json:"verifier,omitempty"`               // The hash of a password, or the public part of a passkey.
+	Verifier      string `protobuf:"bytes,5,opt,name=verifier,proto3" json:"verifier,omitempty"`               // A password's hash, a passkey's public part, or the approving device.
 	Uses          uint32 `protobuf:"varint,6,opt,name=uses,proto3" json:"uses,omitempty"`                      // The counter of a passkey, if it has one.
 	Id            uint32 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`                          // Among those of the user.
 	unknownFields protoimpl.UnknownFields
@@ -328,6 +328,7 @@ type OwnCredentials struct {
 	ResetAt int64 `protobuf:"varint,3,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`
 	// They have only proved the phone number. So they get the number, and not the account.
 	NumberOnly    bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
+	SignedIn      bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -386,6 +387,13 @@ func (x *OwnCredentials) GetResetAt() int64 {
 func (x *OwnCredentials) GetNumberOnly() bool {
 	if x != nil {
 		return x.NumberOnly
+	}
+	return false
+}
+
+func (x *OwnCredentials) GetSignedIn() bool {
+	if x != nil {
+		return x.SignedIn
 	}
 	return false
 }
@@ -507,13 +515,14 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\x81\x02\n" +
+	"\rRECOVERY_MAIL\x10\b\"\x9e\x02\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
 	"\breset_at\x18\x03 \x01(\x03R\aresetAt\x12\x1f\n" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
-	"numberOnly:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xcd\x05\n" +
+	"numberOnly\x12\x1b\n" +
+	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xcd\x05\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +

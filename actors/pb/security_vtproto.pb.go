@@ -50,6 +50,7 @@ func (m *OwnCredentials) CloneVT() *OwnCredentials {
 	r.LastId = m.LastId
 	r.ResetAt = m.ResetAt
 	r.NumberOnly = m.NumberOnly
+	r.SignedIn = m.SignedIn
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -198,6 +199,16 @@ func (m *OwnCredentials) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SignedIn {
+		i--
+		if m.SignedIn {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.NumberOnly {
 		i--
@@ -377,6 +388,9 @@ func (m *OwnCredentials) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ResetAt))
 	}
 	if m.NumberOnly {
+		n += 2
+	}
+	if m.SignedIn {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -765,6 +779,26 @@ func (m *OwnCredentials) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.NumberOnly = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SignedIn", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.SignedIn = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

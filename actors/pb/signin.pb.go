@@ -428,11 +428,13 @@ func (x *ProviderItem) GetTitle() string {
 }
 
 type SendCodeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Installation  *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`             // A mail address, or a phone number with a plus.
-	Call          bool                   `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`        // Call the number instead. The code is the last six digits of the caller's.
-	Language      string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"` // en, ru or zh.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Installation *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
+	To           string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`             // A mail address, or a phone number with a plus.
+	Call         bool                   `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`        // Call the number instead. The code is the last six digits of the caller's.
+	Language     string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"` // en, ru or zh.
+	// From SecondFactor, for a code to the recovery address. Then strangers cannot have used its codes up.
+	Ticket        string `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -491,6 +493,13 @@ func (x *SendCodeRequest) GetCall() bool {
 func (x *SendCodeRequest) GetLanguage() string {
 	if x != nil {
 		return x.Language
+	}
+	return ""
+}
+
+func (x *SendCodeRequest) GetTicket() string {
+	if x != nil {
+		return x.Ticket
 	}
 	return ""
 }
@@ -1390,12 +1399,13 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x05codes\x18\b \x01(\tR\x05codes\"@\n" +
 	"\fProviderItem\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
-	"\x05title\x18\x02 \x01(\tR\x05title\"\x8c\x01\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\"\xa4\x01\n" +
 	"\x0fSendCodeRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\bR\x04call\x12\x1a\n" +
-	"\blanguage\x18\x04 \x01(\tR\blanguage\"\x82\x01\n" +
+	"\blanguage\x18\x04 \x01(\tR\blanguage\x12\x16\n" +
+	"\x06ticket\x18\x05 \x01(\tR\x06ticket\"\x82\x01\n" +
 	"\x10SendCodeResponse\x12\x1c\n" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x1d\n" +
 	"\n" +

@@ -44,6 +44,7 @@ type Account struct {
 	IdleDays      uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
 	IdleSince     int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
 	SuspendedFor  string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // Why the tenant keeps them out; empty: it does not.
+	ActedAt       int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for a server key. The security log has it, too.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,11 +163,18 @@ func (x *Account) GetSuspendedFor() string {
 	return ""
 }
 
+func (x *Account) GetActedAt() int64 {
+	if x != nil {
+		return x.ActedAt
+	}
+	return 0
+}
+
 var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xaf\x03\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xd0\x03\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -183,7 +191,8 @@ const file_actors_user_user_proto_rawDesc = "" +
 	" \x01(\rR\bidleDays\x12\x1d\n" +
 	"\n" +
 	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
-	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x1f\n" +
+	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

@@ -36,6 +36,7 @@ func (m *Account) CloneVT() *Account {
 	r.IdleDays = m.IdleDays
 	r.IdleSince = m.IdleSince
 	r.SuspendedFor = m.SuspendedFor
+	r.ActedAt = m.ActedAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -76,6 +77,11 @@ func (m *Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ActedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ActedAt))
+		i--
+		dAtA[i] = 0x68
 	}
 	if len(m.SuspendedFor) > 0 {
 		i -= len(m.SuspendedFor)
@@ -192,6 +198,9 @@ func (m *Account) SizeVT() (n int) {
 	l = len(m.SuspendedFor)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ActedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ActedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -481,6 +490,25 @@ func (m *Account) UnmarshalVT(dAtA []byte) error {
 			}
 			m.SuspendedFor = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ActedAt", wireType)
+			}
+			m.ActedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ActedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

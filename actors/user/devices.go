@@ -70,3 +70,15 @@ func SetDeadThrough(dead *pb.SignedOut, id string, second int64) {
 func NotSignedIn() error {
 	return entity.Errorf(entity.Unauthorized, "this device was signed out; sign in on it again")
 }
+
+// maxDescriptionBytes is the maximum length of each field in which a client describes
+// itself. The longest model names have 60 bytes.
+const maxDescriptionBytes = 128
+
+// ValidateDevice returns an error if a device cannot describe itself with these fields.
+func ValidateDevice(fields ...string) error {
+	if slices.ContainsFunc(fields, func(s string) bool { return len(s) > maxDescriptionBytes }) {
+		return entity.Errorf(entity.TooLarge, "model, os, sdk and app can have at most %d bytes each", maxDescriptionBytes)
+	}
+	return nil
+}

@@ -37,8 +37,9 @@ func (KeyCmd) Help() string {
 Scopes:
 
   read      read what any user can read
-  write     do what any user can do, except what users allows
-  users     create, rename, sign out and delete users; their credentials and tokens
+  write     do what any user can do, except what the next two allow
+  users     create, rename, sign out and delete users
+  sign_in   set credentials and issue tokens, which opens every account
   system    send messages as the system
   moderate  delete messages, remove members, suspend and mark people
 
@@ -58,7 +59,7 @@ type KeyCreateCmd struct {
 	KeyFlags
 
 	Name  string   `arg:"" help:"What the key is for. People see this name."`
-	Scope []string `required:"" placeholder:"SCOPE" help:"What it may do: read, write, users, system, moderate."`
+	Scope []string `required:"" placeholder:"SCOPE" help:"What it may do: read, write, users, sign_in, system, moderate."`
 	From  []string `placeholder:"NETWORK" help:"Addresses and networks from which it works. Default: all."`
 	TTL   string   `name:"ttl" help:"How long it works, for example 90d. Default: until it is revoked."`
 }
@@ -147,7 +148,7 @@ func (o operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
 	for _, name := range req.Scopes {
 		scope := pb.Op_Scope(pb.Op_Scope_value[strings.ToUpper(name)])
 		if scope == pb.Op_SCOPE_UNSPECIFIED {
-			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, system or moderate", name)
+			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, sign_in, system or moderate", name)
 		}
 		key.Scopes = append(key.Scopes, scope)
 	}

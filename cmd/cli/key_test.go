@@ -62,7 +62,7 @@ func bearer(token string, as ...string) []string {
 	return fields
 }
 
-var allScopes = []string{"read", "write", "users", "system", "moderate"}
+var allScopes = []string{"read", "write", "users", "sign_in", "system", "moderate"}
 
 func TestABackEndManagesItsUsers(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.policy.create_users=false")

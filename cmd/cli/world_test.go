@@ -25,7 +25,7 @@ type served struct {
 }
 
 // serve starts a node, which ends with the test.
-func serve(t *testing.T, dir string, settings ...string) *served {
+func serve(t testing.TB, dir string, settings ...string) *served {
 	t.Helper()
 	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
@@ -42,7 +42,7 @@ func serve(t *testing.T, dir string, settings ...string) *served {
 }
 
 // end ends the node as an operator does, once.
-func (s *served) end(t *testing.T) {
+func (s *served) end(t testing.TB) {
 	t.Helper()
 	select {
 	case <-s.draining:
@@ -72,7 +72,7 @@ func (s *served) call(user, method, request string) (string, error) {
 }
 
 // must is call for what is not refused; reply is read into what the reply has.
-func (s *served) do(t *testing.T, user, method, request string, reply any) {
+func (s *served) do(t testing.TB, user, method, request string, reply any) {
 	t.Helper()
 	out, err := s.call(user, method, request)
 	must(t, err)
@@ -80,7 +80,7 @@ func (s *served) do(t *testing.T, user, method, request string, reply any) {
 }
 
 // direct opens ann's conversation with bob from both sides, so that neither is asked first.
-func (s *served) direct(t *testing.T) json.Number {
+func (s *served) direct(t testing.TB) json.Number {
 	t.Helper()
 	var opened struct {
 		ID json.Number `json:"conversation_id"`

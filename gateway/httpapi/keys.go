@@ -71,7 +71,7 @@ func (d *Door) announce(x *exchange) *problem {
 	}
 	m := x.route.method
 	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Users.Act"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
-	if restricted := auth.Required(reply); restricted != nil && !m.Always && m.AsUser != pb.Op_USERS {
+	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
 		return refusal(restricted)
 	}
 	return p

@@ -66,7 +66,7 @@ func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
 	w.app().signIn(annMail).inside(ann, true)
 }
 
-func TestAFloodEndsBeforeAnyEntity(t *testing.T) {
+func TestAFloodEndsBeforeAnythingIsWritten(t *testing.T) {
 	for key, next := range map[string]func(w *world, i int) (*app, string){
 		"codes_per_address":   func(w *world, i int) (*app, string) { return w.app(), fmt.Sprint(i, annMail) },
 		"mail_codes_per_day":  func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint(i, annMail) },
@@ -81,7 +81,7 @@ func TestAFloodEndsBeforeAnyEntity(t *testing.T) {
 			}
 			eve, to := next(w, 3)
 			w.calls = nil
-			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); w.calls != nil {
+			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); slices.Contains(w.calls, "Logins.Begin") || key == "codes_per_address" && w.calls != nil {
 				t.Errorf("it has called %v", w.calls)
 			}
 		})
@@ -190,18 +190,19 @@ func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
 	}
 }
 
-func TestWhoeverReadsOneCodeCannotTakeTheAccountOver(t *testing.T) {
-	w := newWorld(t)
-	ann, eve, other := w.app().signIn(annMail), w.stranger(1).signIn(annMail), w.stranger(1).signIn(annMail)
-	eve.signOut(ann)
-	eve.signOut(eve)
-	eve.signIn(annMail)
-	for _, thief := range []*app{eve, other} {
-		thief.refused(&pb.SetPasswordRequest{Password: password, Second: true}, entity.Denied)
-		thief.refused(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device}, entity.Denied)
-	}
-	if warned := ann.signIn(annMail).list().Unusual; len(warned) != 2 {
-		t.Errorf("the owner is warned of %v, want two devices", warned)
-	}
+func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
+	w := newWorld(t, "codes_per_prefix", 1)
+	ann, laptop := w.app().signIn(annNumber), w.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true})
+	ticket := laptop.second(laptop.code(annNumber), nil).Ticket
+	for i := range 4 {
+		w.stranger(i).code(annMail)
+	}
+	w.stranger(1).code(annNumber + "1")
+	for _, to := range []string{annMail, annNumber} {
+		laptop.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted)
+	}
+	ann.code(annNumber)
+	laptop.do(&pb.SendCodeRequest{To: annMail, Ticket: ticket})
 }

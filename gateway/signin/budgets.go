@@ -19,14 +19,14 @@ var (
 	codesPerPrefix = entity.NewCount("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
 	paidCodes = entity.NewCount("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
-		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Unused ones add up for one day, and a restart begins with that many."})
+		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Known devices have a tenth more. Unused ones add up for one day, and a restart begins with that many."})
 	mailedCodes = entity.NewCount("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
 		About: "is the same for mail."})
 	refreshesPerMinute = entity.NewCount("refreshes_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds how often one device gets new tokens; 0: no limit."})
 )
 
-// budgets are spent before any entity is called. Each kind has its own buckets, so that a flood of
+// budgets are spent before any entity writes. Each kind has its own buckets, so that a flood of
 // addresses does not make the server forget what a tenant has spent.
 type budgets struct{ addresses, prefixes, totals, devices limit.Buckets[spender] }
 
@@ -46,6 +46,12 @@ type budget struct {
 	who  string
 	rate limit.Rate
 	of   string // completes "there were too many …"
+}
+
+// reserve returns a tenth more.
+func (b budget) reserve() budget {
+	b.who, b.rate = "reserve of "+b.who, limit.Rate{Each: 10 * b.rate.Each, Burst: b.rate.Burst / 10}
+	return b
 }
 
 func (v *visit) requests() budget {

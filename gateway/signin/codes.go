@@ -80,15 +80,7 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	if !v.sends(l.By) {
 		return nil, entity.Errorf(entity.Unsupported, "this server sends no codes by %s", l.By)
 	}
-	if err := v.spend(append(costs, v.newcomers())...); err != nil {
-		return nil, err
-	}
-	account, err := v.lookUp(c)
-	if err == nil {
-		resp.AgainIn, err = v.begin(c.Name, t.Proves, account)
-	}
-	if err != nil {
-		v.refund(costs...)
+	if resp.AgainIn, err = v.allow(t.Proves, req.Ticket, costs); err != nil {
 		return nil, err
 	}
 	l.Code, resp.Challenge = v.code(t), v.tickets.close(t)
@@ -97,6 +89,44 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 		return nil, err
 	}
 	return resp, nil
+}
+
+// allow counts a code against all limits, and returns the seconds until the next one. When strangers have
+// used up what all share, nothing is written any more, and known devices have a reserve.
+func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (again uint32, err error) {
+	if err := v.spend(v.newcomers()); err != nil {
+		return 0, err
+	}
+	device, known, err := v.asker(p.Credential, ticket)
+	if err != nil {
+		return 0, err
+	}
+	if err = v.spend(shared...); err != nil && known {
+		shared = []budget{shared[len(shared)-1].reserve()}
+		err = v.spend(shared...)
+	}
+	if err != nil {
+		return 0, err
+	}
+	if again, err = v.begin(p.Credential.Name, p, device, known); err != nil {
+		v.refund(shared...)
+	}
+	return again, err
+}
+
+// asker returns as which device a code is counted, and whether its account knows that one. All who have
+// passed the first step count as one known device of the recovery address.
+func (v *visit) asker(c *pb.Credential, ticket string) (device string, known bool, err error) {
+	if ticket == "" {
+		at, err := v.lookUp(c)
+		return v.device, at.GetKnown(), err
+	}
+	t, err := v.redeem(ticket, pb.Ticket_SECOND)
+	if err != nil {
+		return "", false, err
+	}
+	at, err := v.look(t.UserId)
+	return "of " + t.UserId, pb.FindCredential(at.GetCredentials(), pb.Credential_RECOVERY_MAIL, c.Name) != nil, err
 }
 
 // code returns the code of a challenge: a keyed hash of its name, its id, its device and its time.
@@ -121,8 +151,8 @@ func (v *visit) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
 }
 
 // begin counts an attempt at a name, and returns the seconds until the next one.
-func (v *visit) begin(name string, p *pb.Proved, at account) (uint32, error) {
-	begun, err := call[*pb.BeginAttemptResponse](v, v.as(""), &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: at.GetKnown()})
+func (v *visit) begin(name string, p *pb.Proved, device string, known bool) (uint32, error) {
+	begun, err := call[*pb.BeginAttemptResponse](v, entity.Caller{Tenant: v.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: known})
 	return begun.GetAgainIn(), err
 }
 

@@ -46,7 +46,7 @@ func (v *visit) offered(req *pb.AddCredentialRequest) (*pb.Proved, error) {
 
 // keep adds a credential to the caller's account. Only whoever has proved a name learns that it is taken.
 func (v *visit) keep(p *pb.Proved) error {
-	req := &pb.KeepCredentialRequest{Proved: p}
+	req := &pb.KeepCredentialRequest{Proved: p, Present: v.installation != nil && v.device == v.Caller.Device}
 	if c := p.Credential; c.Way.Leads() {
 		at, err := v.lookUp(c)
 		if err != nil {

@@ -57,6 +57,9 @@ type entry struct {
 }
 
 func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
+	if err := user.ValidateDevice(v.installation.Model, v.installation.Os, v.installation.App); err != nil {
+		return nil, err // Before a name is taken.
+	}
 	in, err := v.entry(req)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
 
 	"kith/actors/entity"
 	"kith/gateway/limit"
@@ -111,14 +112,31 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 		}
 		return c, nil
 	})}
-	method := mail.SMTPAuthAutoDiscover
-	if port == tlsPort || limit.IsLoopback(host) { // There is no STARTTLS, after which the library would choose.
-		options, method = append(options, mail.WithTLSPolicy(mail.NoTLS)), mail.SMTPAuthPlain
+	switch {
+	case port == tlsPort:
+		options = append(options, mail.WithTLSPolicy(mail.NoTLS)) // It is encrypted already.
+	case limit.IsLoopback(host): // Nobody is in between, and no certificate has that name.
+		options = append(options, mail.WithTLSPolicy(mail.TLSOpportunistic), mail.WithTLSConfig(&tls.Config{InsecureSkipVerify: true}))
 	}
 	if m.User != "" {
-		options = append(options, mail.WithSMTPAuth(method), mail.WithUsername(m.User), mail.WithPassword(m.Password))
+		options = append(options, mail.WithSMTPAuthCustom(&login{Mail: m}))
 	}
 	return mail.NewClient(host, options...)
+}
+
+// A login uses PLAIN or LOGIN, whichever the server offers. The library would choose by itself only on a
+// connection that it has encrypted.
+type login struct {
+	Mail
+	smtp.Auth
+}
+
+func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
+	local := limit.IsLoopback(server.Name)
+	if l.Auth = smtp.LoginAuth(l.User, l.Password, server.Name, local); slices.Contains(server.Auth, "PLAIN") {
+		l.Auth = smtp.PlainAuth("", l.User, l.Password, server.Name, local)
+	}
+	return l.Auth.Start(server)
 }
 
 // MailboxPath is the page of a development server that shows its Mailbox.

@@ -37,6 +37,7 @@ func (v *visit) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) 
 		return nil, err
 	}
 	approves := v.approval(t.Proves.Id)
+	approves.Credential.Verifier = v.Caller.Device
 	approves.Id = ^approves.Id // Approving and signing in are each possible once.
 	return &pb.ShowLinkResponse{
 		Challenge: v.tickets.close(v.ticket(pb.Ticket_APPROVAL, approves)), Device: t.Notes[0], Network: t.Notes[1], Nearby: t.Notes[1] == v.network(),

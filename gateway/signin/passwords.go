@@ -2,6 +2,7 @@ package signin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha1"
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"runtime"
 	"strings"
 	"time"
@@ -41,14 +43,21 @@ var cost = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 1, Sal
 
 // hashing keeps passwords from taking the cores that messages need. A quarter of the cores hash, at
 // least one, and each rests for as long as it has worked (BenchmarkPasswords).
-type hashing struct{ queue, cores chan struct{} }
-
-func newHashing() *hashing {
-	return &hashing{make(chan struct{}, maxHashQueue), make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4))}
+type hashing struct {
+	queue, cores chan struct{}
+	addresses    *limit.Addresses // none has more than an eighth of the queue
 }
 
-func (h *hashing) do(ctx context.Context, hash func() error) error {
+func newHashing() *hashing {
+	return &hashing{make(chan struct{}, maxHashQueue), make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), limit.NewAddresses(maxHashQueue / 8)}
+}
+
+func (h *hashing) do(ctx context.Context, from netip.Addr, hash func() error) error {
 	busy := entity.Errorf(entity.Overloaded, "too many people sign in with a password just now; try again in a moment")
+	if !h.addresses.Take(limit.AddressOf(from)) {
+		return busy
+	}
+	defer h.addresses.Release(limit.AddressOf(from))
 	select {
 	case h.queue <- struct{}{}:
 		defer func() { <-h.queue }()
@@ -79,7 +88,7 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
 	}
 	c := &pb.Credential{Way: way, Name: rand.Text()}
-	return challenge(c), v.hashing.do(v.ctx, func() (err error) {
+	return challenge(c), v.hashing.do(v.ctx, v.From, func() (err error) {
 		c.Verifier, err = argon2id.CreateHash(v.peppered(password), cost)
 		return err
 	})
@@ -114,11 +123,11 @@ func (v *visit) breached(password string) (found bool) {
 func (v *visit) checkPassword(name string, at account, way pb.Credential_Way, password string) (*pb.Proved, error) {
 	stored := pb.FindCredential(at.GetCredentials(), way, "")
 	p, guesses := challenge(&pb.Credential{Way: way, Name: stored.GetName()}), v.sealed("guesses", way.String(), name)
-	if _, err := v.begin(guesses, p, at); err != nil {
+	if _, err := v.begin(guesses, p, v.device, at.GetKnown()); err != nil {
 		return nil, err
 	}
 	right := false
-	err := v.hashing.do(v.ctx, func() (err error) {
+	err := v.hashing.do(v.ctx, v.From, func() (err error) {
 		if stored == nil {
 			_, err = argon2id.CreateHash(v.peppered(password), cost)
 		} else {
@@ -174,6 +183,9 @@ func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (
 		return in, err
 	}
 	in = entry{user: v.newUserID(username, req.RequestId), create: true}
+	if at, err := v.look(in.user); err != nil || at.Exists {
+		return in, cmp.Or[error](err, entity.Errorf(entity.Conflict, "this request has created an account already; use a new request_id"))
+	}
 	if in.first, err = v.newPassword(pb.Credential_PASSWORD, req.Proof.Answer); err == nil {
 		_, err = call[*pb.ClaimNameResponse](v, v.as(in.user), &pb.ClaimNameRequest{Username: username})
 	}

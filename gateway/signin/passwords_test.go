@@ -15,13 +15,10 @@ import (
 
 func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
 	w := newWorld(t, "password_sign_up", true)
-	signUp := func(name, password string) *pb.FinishSignInRequest {
-		return &pb.FinishSignInRequest{Proof: &pb.Proof{Name: name, Answer: password}, SignUp: true, RequestId: "1"}
-	}
 	ann, eve := w.app(), w.stranger(1)
-	ann.refused(signUp("gardener", "short"), entity.Invalid)
-	ann.finish(signUp("gardener", "caf\u00e9 au lait"))
-	eve.refused(signUp("Gardener", password), entity.Conflict)
+	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "short"}), entity.Invalid)
+	ann.finish(signUp(&pb.Proof{Name: "gardener", Answer: "caf\u00e9 au lait"}))
+	eve.refused(signUp(&pb.Proof{Name: "Gardener", Answer: password}), entity.Conflict)
 	right := &pb.Proof{Name: "@GARDENER", Answer: "cafe\u0301 au lait"}
 	for range 9 {
 		eve.refused(with(wrong(right)), entity.Denied)

@@ -78,7 +78,7 @@ func (v *visit) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) {
 }
 
 func (v *visit) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, error) {
-	most := entity.TokenMaxLife.Of(v.Policy)
+	most := min(24*time.Hour, entity.TokenMaxLife.Of(v.Policy))
 	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessLife.Of(v.Policy)))
 	switch {
 	case !entity.ValidUserID(req.UserId):
@@ -86,7 +86,7 @@ func (v *visit) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, erro
 	case !entity.ValidDevice(req.DeviceId):
 		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
 	case life > most:
-		return nil, entity.Errorf(entity.TooLarge, "a token is valid for at most %.0f seconds (token_max_life)", most.Seconds())
+		return nil, entity.Errorf(entity.TooLarge, "a token is valid for at most %.0f seconds", most.Seconds())
 	}
 	if _, err := call[*pb.ActAsUserResponse](v, entity.KeyCaller(v.Number, v.Caller.Key(), req.UserId), &pb.ActAsUserRequest{Method: "Users.Token"}); err != nil {
 		return nil, err

@@ -226,7 +226,7 @@ withAccounts('an account stays signed in with two tabs and lost replies', ['poli
 });
 
 withAccounts('an account is made, told and suspended by the back end of an app', [], async ({ server, device }) => {
-  const key = server.operate('key', 'create', 'shop', '--scope=users,system,moderate');
+  const key = server.operate('key', 'create', 'shop', '--scope=users,sign_in,system,moderate');
   await server.call(key, 'Users.Create', { user_id: 'dan' });
   const { access_token } = await server.call(key, 'Users.Token', { user_id: 'dan', device_id: 'web' });
   const { conversation_id } = await server.call(access_token, 'Groups.Create', { request_id: '1', name: 'Order 17' });

@@ -32,7 +32,10 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(setIdle),
 	entity.Command(endIdle),
-	entity.Before(connects),
+	entity.Before(connects[*pb.ConnectDeviceRequest]),
+	entity.Before(connects[*pb.RotateRequest]),
+	entity.After(connects[*pb.SignedIn]),
+	entity.Before(acts),
 	entity.After(created),
 	entity.OnChange(idleKept, pb.Kind_USER, reconsider),
 

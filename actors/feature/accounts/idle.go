@@ -68,10 +68,19 @@ func idleLife(v entity.Viewer, account *pb.Account) time.Duration {
 }
 
 // connects notes once a day that the account is used.
-func connects(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
+func connects[M entity.Message](tx *entity.Tx, _ M) error {
 	account, ok := user.Accounts.Get(tx)
 	if ok && account.CreatedAt != 0 && account.ErasedAt == 0 && tx.Now().UnixMilli()-account.UsedAt >= day.Milliseconds() {
 		use(tx, user.Accounts.Edit(tx))
+	}
+	return nil
+}
+
+// acts keeps a user whom only the back end of an app uses. It does not say that the person is still here.
+func acts(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
+	if account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli(); account.ActedAt != today {
+		account.ActedAt = today
+		user.Accounts.Put(tx, account)
 	}
 	return nil
 }
@@ -107,7 +116,7 @@ func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error)
 	if account.CreatedAt == 0 || kept == entity.Unlimited {
 		return resp, nil
 	}
-	warnAt, warned := time.UnixMilli(account.UsedAt).Add(kept-idleNotice), time.UnixMilli(account.IdleSince)
+	warnAt, warned := time.UnixMilli(max(account.UsedAt, account.ActedAt)).Add(kept-idleNotice), time.UnixMilli(account.IdleSince)
 	switch now := tx.Now(); {
 	case now.Before(warnAt):
 		account.IdleSince = 0

@@ -34,10 +34,6 @@ var _ = entity.NewSpan("device_life", 365*day, entity.Setting[time.Duration]{Lea
 
 const day = 24 * time.Hour
 
-// maxDescriptionBytes is the maximum length of each field in which a client describes
-// itself. The longest model names have 60 bytes.
-const maxDescriptionBytes = 128
-
 // connect registers the caller's device. It writes nothing if nothing has changed and the
 // device has already connected within the same hour, which is true of most connections.
 func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResponse, error) {
@@ -60,8 +56,8 @@ func signedIn(tx *entity.Tx, in *pb.SignedIn) error {
 }
 
 func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResponse, error) {
-	if max(len(req.Model), len(req.Os), len(req.Sdk), len(req.App)) > maxDescriptionBytes {
-		return nil, entity.Errorf(entity.TooLarge, "model, os, sdk and app can have at most %d bytes each", maxDescriptionBytes)
+	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App); err != nil {
+		return nil, err
 	}
 	if err := roomOnPlatform(tx, req.Os); err != nil {
 		return nil, err

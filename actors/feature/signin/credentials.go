@@ -46,7 +46,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
 	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
 	allowed := requireConfirmed
-	if c.Way == pb.Credential_OTHER_DEVICE {
+	if c.Way == pb.Credential_OTHER_DEVICE && req.Present {
 		allowed = requireTrusted
 	}
 	if err := allowed(tx); err != nil || owns(tx, req.Proved) {
@@ -138,24 +138,50 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 	if err := requireConfirmed(tx); err != nil {
 		return nil, err
 	}
-	before := canSignIn(tx)
+	named := user.Profiles.Edit(tx).Username != ""
+	before := canSignIn(tx, named)
 	for _, c := range listed(tx) {
 		if c.Id == req.Id {
 			drop(tx, c)
 		}
 	}
-	if before && !canSignIn(tx) && tx.Caller().Key() == "" {
-		return nil, entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
+	if before && !canSignIn(tx, named) && tx.Caller().Key() == "" {
+		return nil, errLastWay()
 	}
 	return &pb.RemoveCredentialResponse{}, nil
 }
 
 // canSignIn reports whether the user has a way in. A password needs a name that leads to it.
-func canSignIn(v entity.Viewer) bool {
-	profile, _ := user.Profiles.Get(v)
+func canSignIn(v entity.Viewer, hasUsername bool) bool {
 	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool {
-		return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && profile.GetUsername() != ""
+		return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && hasUsername
 	})
+}
+
+func errLastWay() error {
+	return entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
+}
+
+func claimsName(tx *entity.Tx, _ *pb.ClaimNameRequest) error {
+	_, err := entity.Ask[*pb.MayRenameResponse](tx, &pb.MayRenameRequest{})
+	return err
+}
+
+func dropsName(tx *entity.Tx, req *pb.DropNameRequest) error {
+	_, err := entity.Ask[*pb.MayRenameResponse](tx, &pb.MayRenameRequest{Drops: req.Username})
+	return err
+}
+
+// mayRename protects a username that leads to a password.
+func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse, error) {
+	earlier := req.Drops != "" && !strings.EqualFold(req.Drops, user.Profiles.Edit(v).Username)
+	switch {
+	case earlier || v.Caller().Key() != "" || user.Credential(v, pb.Credential_PASSWORD) == nil:
+		return &pb.MayRenameResponse{}, nil
+	case req.Drops != "" && !canSignIn(v, false):
+		return nil, errLastWay()
+	}
+	return &pb.MayRenameResponse{}, requireTrusted(v)
 }
 
 func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {

@@ -15,16 +15,18 @@ var dormantAfter = entity.NewSpan("number_trusted_for", 30*day, entity.Setting[t
 // usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.
 const usedFor = time.Hour
 
-// maxUsed bounds the proofs of a user in that time.
-const maxUsed = 100
+// maxUsed bounds the proofs of a trusted device in that time, and of all others together.
+const maxUsed = 30
 
 var used = entity.TableBy[pb.UsedProofKey]()
 
 func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
 	if user.RequireSelf(v) != nil {
-		return &pb.LookAtLoginResponse{}, nil // As for somebody who has never been here.
+		return &pb.LookAtLoginResponse{Exists: true}, nil
 	}
-	return &pb.LookAtLoginResponse{Credentials: user.Credentials.Edit(v).Credentials, Known: known.Has(v, thisDevice(v)), Dormant: dormant(v)}, nil
+	return &pb.LookAtLoginResponse{
+		Credentials: user.Credentials.Edit(v).Credentials, Known: known.Has(v, thisDevice(v)), Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
+	}, nil
 }
 
 func dormant(v entity.Viewer) bool {
@@ -34,8 +36,7 @@ func dormant(v entity.Viewer) bool {
 
 // numberOnly reports whether nothing but a phone number speaks for the caller.
 func numberOnly(v entity.Viewer, first *pb.Proved) bool {
-	device, ok := known.Get(v, thisDevice(v))
-	return first.Credential.Way == pb.Credential_PHONE && (!ok || waits(v, device))
+	return first.Credential.Way == pb.Credential_PHONE && !familiar(v)
 }
 
 func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
@@ -110,19 +111,22 @@ func owns(v entity.Viewer, p *pb.Proved) bool {
 
 // spend uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
 func spend(tx *entity.Tx, p *pb.Proved) error {
-	lately := 0
+	lately, device := 0, ""
+	if familiar(tx) || tx.Caller().Key() != "" {
+		device = tx.Caller().Device
+	}
 	for key, row := range used.Scan(tx, nil) {
 		if key.Number == p.Id {
 			return errSpent()
 		}
-		if within(tx, row.Until-usedFor.Milliseconds(), usedFor) {
+		if row.Device == device && within(tx, row.Until-usedFor.Milliseconds(), usedFor) {
 			lately++
 		}
 	}
 	if lately >= maxUsed {
 		return entity.Errorf(entity.Exhausted, "there were too many sign-ins to this account; try again in an hour")
 	}
-	used.Put(tx, pb.UsedProofKey{Number: p.Id}, &pb.UsedProof{Until: tx.Now().Add(usedFor).UnixMilli()})
+	used.Put(tx, pb.UsedProofKey{Number: p.Id}, &pb.UsedProof{Until: tx.Now().Add(usedFor).UnixMilli(), Device: device})
 	own := user.Credentials.Edit(tx)
 	switch passkey := pb.FindCredential(own.Credentials, pb.Credential_PASSKEY, p.Credential.Name); {
 	case passkey == nil || passkey.Uses == 0 && p.Credential.Uses == 0:
@@ -150,7 +154,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	repeated := req.Rotations+1 == login.Rotations && req.Request == login.Request
 	if req.Elsewhere || req.Rotations < login.Rotations && !repeated {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: tx.Caller().Device}, pb.SecurityEntry_TOKEN_REUSED)
-		known.Delete(tx, thisDevice(tx))
+		distrust(tx)
 		return &pb.RotateResponse{}, nil
 	}
 	if !within(tx, device.ConnectedAt, user.ConnectedEvery) { // It stays known for as long as it is used.

@@ -34,12 +34,16 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(recognize),
 	entity.After(signedOut),
 	entity.Before(deletes),
+	entity.Before(signsOut),
 
 	entity.Query(list),
 	entity.Command(keep),
 	entity.Command(remove),
 	entity.Command(lose),
 	entity.After(erased),
+	entity.Before(claimsName),
+	entity.Before(dropsName),
+	entity.Query(mayRename),
 
 	entity.Command(askReset),
 	entity.Command(setReset),

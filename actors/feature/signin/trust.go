@@ -10,8 +10,8 @@ import (
 	"kith/actors/user"
 )
 
-var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: 7 * day,
-	About: "is how long a new device cannot change how its user signs in, or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
+var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: longestWait,
+	About: "is how long a new device cannot change how its user signs in, sign others out or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
 		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
 
 const (
@@ -21,6 +21,10 @@ const (
 	manyTries, manyDevices = 3, 2
 	// maxFormer bounds the known devices that are not signed in.
 	maxFormer = 16
+	// maxWaiting bounds those that are signed in and wait, so that they cannot push the others out.
+	maxWaiting = 2
+	// longestWait bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
+	longestWait = 7 * day
 )
 
 var known = entity.TableBy[pb.KnownDeviceKey]()
@@ -31,12 +35,33 @@ func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 
 func remember(tx *entity.Tx, device *pb.KnownDevice) {
 	device.UsedAt = tx.Now().UnixMilli()
+	device.AddedAt = cmp.Or(device.AddedAt, device.UsedAt)
 	known.Put(tx, thisDevice(tx), device)
+	if own := user.Credentials.Edit(tx); !own.SignedIn {
+		own.SignedIn = true
+		user.Credentials.Put(tx, own)
+	}
 }
 
 // waits reports whether a device is not trusted yet.
 func waits(v entity.Viewer, device *pb.KnownDevice) bool {
-	return within(v, device.GetTrustedAt()-probation.Of(v).Milliseconds(), probation.Of(v))
+	return within(v, device.GetTrustedAt()-longestWait.Milliseconds(), longestWait)
+}
+
+// familiar reports whether the caller's device is known, and does not wait.
+func familiar(v entity.Viewer) bool {
+	device, ok := known.Get(v, thisDevice(v))
+	return ok && !waits(v, device)
+}
+
+// distrust is for a device whose secrets were copied. A warning about it stays.
+func distrust(tx *entity.Tx) {
+	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil {
+		known.Delete(tx, thisDevice(tx))
+	} else {
+		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
+		remember(tx, device)
+	}
 }
 
 // meet records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
@@ -44,7 +69,11 @@ func waits(v entity.Viewer, device *pb.KnownDevice) bool {
 func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	way, device := req.First.Credential.Way, known.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network}
-	if device.UsedAt == 0 && way != pb.Credential_OTHER_DEVICE {
+	switch own := user.Credentials.Edit(tx); {
+	case device.UsedAt != 0:
+	case way == pb.Credential_OTHER_DEVICE:
+		entry.Doubts, device.ApprovedBy = []pb.SecurityEntry_Doubt{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
+	case own.SignedIn:
 		entry.Doubts = doubts(tx, req)
 	}
 	user.Log(tx, entry)
@@ -61,15 +90,18 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network = req.Network
+	if waits(tx, device) {
+		endWaiting(tx)
+	}
 	forgetFormer(tx)
 	remember(tx, device)
 }
 
-// doubts returns what is unusual about a sign-in on a new device. The first one of an account is not.
+// doubts returns what is unusual about a sign-in on a new device.
 func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
-	first, usualNetwork, lately := !user.SignedOut.Has(tx), false, 0
+	usualNetwork, lately := false, 0
 	for _, d := range known.Scan(tx, nil) {
-		first, usualNetwork = false, usualNetwork || d.Network == req.Network && !waits(tx, d)
+		usualNetwork = usualNetwork || d.Network == req.Network && !waits(tx, d)
 		if within(tx, d.Unusual.GetAt(), time.Hour) {
 			lately++
 		}
@@ -81,11 +113,24 @@ func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) 
 		pb.SecurityEntry_AFTER_LONG_ABSENCE: dormant(tx),
 		pb.SecurityEntry_MANY_AT_ONCE:       lately >= manyDevices,
 	} {
-		if applies && !first {
+		if applies {
 			all = append(all, pb.SecurityEntry_Doubt(doubt))
 		}
 	}
 	return all
+}
+
+// endWaiting makes room for one more device that waits.
+func endWaiting(tx *entity.Tx) {
+	var waiting []string
+	for key, d := range known.Scan(tx, nil) {
+		if waits(tx, d) && key != thisDevice(tx) && user.Devices.Has(tx, pb.DeviceKey(key)) {
+			waiting = append(waiting, key.Device)
+		}
+	}
+	for _, id := range waiting[min(len(waiting), maxWaiting-1):] {
+		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Replaced: true}, pb.SecurityEntry_SIGNED_OUT)
+	}
 }
 
 // forgetFormer keeps the devices that are not signed in few. Those that nobody has recognized go first,
@@ -159,11 +204,11 @@ func setConfirmed(tx *entity.Tx) {
 	}
 }
 
-// judges reports whether the caller is asked about the unusual sign-in of a device. A stranger with two
-// devices must not end the warning about each of them with the other.
+// judges reports whether the caller is asked about the unusual sign-in of a device. Only older ones
+// are, so that a stranger with two devices cannot end the warning about each of them with the other.
 func judges(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := known.Get(v, thisDevice(v))
-	return device.Unusual != nil && mine.GetUnusual().GetAt() < device.Unusual.At && !waits(v, mine)
+	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !waits(v, mine)
 }
 
 func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDeviceResponse, error) {
@@ -203,4 +248,12 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	return nil
 }
 
-func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireTrusted(tx) }
+func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
+
+// signsOut keeps a device that waits from keeping the owner out until its wait is over.
+func signsOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {
+	if req.GetDeviceId() == tx.Caller().Device {
+		return nil
+	}
+	return requireTrusted(tx)
+}

@@ -1,13 +1,13 @@
 // What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
 // unusual sign-in, a reset of their second password.
 
-import { installation, knock } from '../api/door.ts';
+import { installation, knock, renews } from '../api/door.ts';
 import { call } from '../api/link.ts';
 import type { UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
-import { add, failed } from './changes.ts';
+import { add, confirmed, failed } from './changes.ts';
 import { linkIn, newcomer } from './own.ts';
 import { fromProvider } from './proofs.ts';
 import { inSheet } from './step.tsx';
@@ -43,9 +43,10 @@ async function askName() {
 async function approve(link: string) {
   location.replace(toSettings('devices'));
   const { challenge, device, network, nearby } = await knock('Credentials.ShowLink', { link });
+  const yes = () => add({ proof: { challenge } });
   inSheet({
     title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}`,
-    main: [say.signItIn, () => add({ proof: { challenge } })], others: [[t.cancel, closeSheet]],
+    main: [say.signItIn, () => (renews() ? yes() : confirmed(yes))], others: [[t.cancel, closeSheet]],
   });
 }
 

@@ -5,7 +5,7 @@ import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.g
 import { closeSheet } from '../look/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
-import { byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, providers, toProvider } from './proofs.ts';
+import { askWays, byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, providers, toProvider, ways } from './proofs.ts';
 import { inSheet, why, type Button } from './step.tsx';
 import { say } from './words.ts';
 
@@ -16,7 +16,7 @@ export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(n
 export const add = (request: AddCredentialRequest) => knock('Credentials.Add', { ...request, installation: installation() }).then(closeSheet);
 
 /** confirmed does something as soon as this device may. */
-export const confirmed = (then: () => unknown) => void knock('Credentials.List', {}).then(({ confirmed: may, trusted_at, credentials = [] }) => {
+export const confirmed = (then: () => unknown) => void Promise.all([knock('Credentials.List', {}), ways.value ?? askWays()]).then(([{ confirmed: may, trusted_at, credentials = [] }]) => {
   if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet]] });
   return may ? then() : confirm(credentials, then);
 }).catch(failed);

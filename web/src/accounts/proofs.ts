@@ -10,7 +10,7 @@ import { say } from './words.ts';
 /** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
 export const ways = signal<SignInWaysResponse | undefined>(undefined);
 
-export const askWays = () => void knock('SignIn.Ways', {}).then((w) => { ways.value = w; }, () => { ways.value ??= {}; });
+export const askWays = () => knock('SignIn.Ways', {}).then((w) => { ways.value = w; }, () => { ways.value ??= {}; });
 
 /** Passkeys and providers know the server by one address. */
 const home = () => ways.value?.url === location.origin;
@@ -20,25 +20,25 @@ export const hasPasskeys = () => Boolean(home() && ways.value?.passkeys && globa
 export type Use = (proof: Proof) => unknown;
 
 /** byCode sends a code, and asks for it. */
-export async function byCode(show: Show, to: string, use: Use, others: Step['others'] = [], call = false) {
-  const { challenge, caller } = await knock('SignIn.SendCode', { installation: installation(), to, call, language: language.value });
+export async function byCode(show: Show, to: string, use: Use, others: Step['others'] = [], how: { call?: boolean; ticket?: string } = {}) {
+  const { challenge, caller } = await knock('SignIn.SendCode', { installation: installation(), to, ...how, language: language.value });
   const { codes, call: calls } = ways.value ?? {};
   show({
     title: say.enterCode, says: caller ? say.weCall(to, caller) : say.codeSent(to), fields: [[say.code, 'code']],
     main: [t.continue, (answer) => use({ challenge, answer })],
     others: [
       codes && [say.showCodes, () => window.open(codes), 'plain'],
-      [say.sendAgain, () => byCode(show, to, use, others), 'plain'],
-      calls && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, true), 'plain'],
+      [say.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
+      calls && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
       ...others,
     ],
   });
 }
 
 /** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
-export const byKnownAddress = (show: Show, label: string, use: Use, others?: Step['others']) => show({
+export const byKnownAddress = (show: Show, label: string, use: Use, others?: Step['others'], ticket?: string) => show({
   title: say.codeTo(label), says: say.typeItWhole, fields: [[label.includes('@') ? say.ways.MAIL : say.ways.PHONE, 'name']],
-  main: [say.sendCode, (to) => byCode(show, to, use, others)], others,
+  main: [say.sendCode, (to) => byCode(show, to, use, others, { ticket })], others,
 });
 
 export async function byPasskey(): Promise<Proof> {

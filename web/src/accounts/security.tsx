@@ -13,7 +13,7 @@ import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { say } from './words.ts';
 
 export function Security() {
-  useEffect(askWays, []);
+  useEffect(() => void askWays(), []);
   return <>{ways.value?.url && <Credentials />}{ways.value && <Log />}</>;
 }
 

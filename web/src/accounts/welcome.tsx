@@ -94,7 +94,7 @@ function second({ ticket, hint, recovery, passkey }: SecondFactor) {
   };
   const forgotten = () => show({
     title: say.forgotten, says: say.forgottenSays,
-    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()])], [say.reset, reset], back()],
+    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], [say.reset, reset], back()],
   });
   show({
     title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],

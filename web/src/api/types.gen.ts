@@ -44,7 +44,10 @@ export interface Methods {
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
-  /** Token returns an access token for a user, in tenants with `accounts = "kith"`. */
+  /**
+   * Token returns an access token for a user, in tenants with `accounts = "kith"`. If they have no
+   * credentials, whoever has the token can add the first one: it is an invitation, or a way back in.
+   */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. Only admins may do this. */
@@ -405,7 +408,7 @@ export interface Methods {
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
   /** Remove is refused for the last way to sign in. */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
-  /** ShowLink says which device shows a QR code. To sign it in, pass the challenge to Add. */
+  /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
   /** Recognize answers the warning about an unusual sign-in. */
   'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
@@ -847,7 +850,7 @@ export type ReinstateUserResponse = Record<string, never>;
 export interface UserTokenRequest {
   user_id?: string;
   device_id?: string;
-  /** Seconds. Default: access_token_life. */
+  /** Seconds, at most a day. Default: access_token_life. */
   expires_in?: number;
 }
 
@@ -3376,6 +3379,8 @@ export interface SendCodeRequest {
   call?: boolean;
   /** en, ru or zh. */
   language?: string;
+  /** From SecondFactor, for a code to the recovery address. Then strangers cannot have used its codes up. */
+  ticket?: string;
 }
 
 export interface SendCodeResponse {

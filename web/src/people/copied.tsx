@@ -78,7 +78,7 @@ export function Copy() {
         {ready ? <button class="button little main" disabled={!open.value || arrived.value >= 0} onClick={save}><Icon name="take" small />{say.download}</button>
           : !times && <button class="button little" disabled={!open.value || Boolean(again)} onClick={ask}><Icon name="take" small />{say.getCopy}</button>}
         {times && arrived.value < 0 && <button class="button little" onClick={() => void stop().catch(() => {})}>{say.stopCopy}</button>}
-        <button class="button little bad" onClick={() => openSheet(Leaving)}>{say.deleteAccount}</button>
+        <button class="button little bad" onClick={() => void import('../accounts/changes.ts').then((m) => m.confirmed(() => openSheet(Leaving)))}>{say.deleteAccount}</button>
       </div>
     </section>
   );

@@ -21,7 +21,7 @@ const required = () => import('../people/required.tsx');
 export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => { if (ended.value === signedOut) forget(); }, [ended.value]); // Somebody else may have the device now.
-  useEffect(askWays, []);
+  useEffect(() => void askWays(), []);
   if (ended.value === restricted) return <main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /><Sheets /></main>;
   if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
   if (!ways.value) return null;

@@ -1,0 +1,109 @@
+package signin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// These thieves have got in: with a password, with one code, or with a token.
+
+var gardener = &pb.Proof{Name: "gardener", Answer: password}
+
+func signUp(p *pb.Proof) *pb.FinishSignInRequest {
+	return &pb.FinishSignInRequest{Proof: p, SignUp: true, RequestId: "1"}
+}
+
+func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "max_devices", 4)
+	ann, eve := w.app(), w.stranger(1)
+	ann.finish(signUp(gardener))
+	w.pass(time.Hour)
+	for i := range 28 {
+		w.stranger(i % 2).finish(with(gardener))
+	}
+	eve.finish(with(gardener))
+	eve.signOut(eve)
+	eve.finish(with(gardener))
+	eve.refused(with(gardener), entity.Exhausted)
+	for _, req := range []proto.Message{
+		&pb.SetPasswordRequest{Password: password, Second: true},
+		&pb.RecognizeDeviceRequest{DeviceId: eve.claims().Device},
+		&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}},
+		&pb.ClaimNameRequest{Username: "nobody_knows"},
+		&pb.DeleteAccountRequest{UserId: eve.tokens.UserId},
+	} {
+		eve.refused(req, entity.Denied)
+	}
+	ann.refused(&pb.DropNameRequest{Username: "gardener"}, entity.Conflict)
+	ann.do(&pb.ConfirmIdentityRequest{Proof: gardener})
+	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+}
+
+func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
+	w := newWorld(t)
+	ann, eve, other := w.app().signIn(annMail), w.stranger(1).signIn(annMail), w.stranger(1)
+	w.pass(day)
+	waits, link := other.shows()
+	eve.do(eve.reads(link))
+	other.finish(with(waits))
+	other.do(&pb.RecognizeDeviceRequest{DeviceId: eve.claims().Device})
+	other.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: eve.tokens.RefreshToken}, entity.Unauthorized)
+	warned := ann.list().Unusual
+	if len(warned) != 2 {
+		t.Fatalf("the owner is warned of %v, want two devices", warned)
+	}
+	for _, u := range warned {
+		ann.do(&pb.RecognizeDeviceRequest{DeviceId: u.DeviceId, Stranger: true})
+	}
+	w.pass(day)
+	other.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+	eve.signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
+}
+
+func TestAnAccessTokenAloneNeitherStaysNorDeletes(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app().signIn(annMail), w.stranger(1)
+	w.pass(time.Hour)
+	_, link := eve.shows()
+	eve.tokens = ann.tokens
+	eve.refused(eve.reads(link), entity.Denied)
+	eve.refused(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId}, entity.Denied)
+	ann.do(ann.reads(link))
+}
+
+func TestAStrangerAlsoWaitsWhenAllDevicesAreForgotten(t *testing.T) {
+	w := newWorld(t, "device_life", 30*day)
+	w.app().signIn(annMail)
+	w.pass(40 * day)
+	w.stranger(1).signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
+}
+
+func TestAnOldOrFailedSignUpTakesNoUsername(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	ann, eve := w.app(), w.stranger(1)
+	eve.is.Model = strings.Repeat("m", 200)
+	eve.refused(signUp(gardener), entity.TooLarge)
+	ann.finish(signUp(gardener))
+	ann.do(&pb.ClaimNameRequest{Username: "sailor"})
+	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
+}
+
+func TestAnAccountIsNotIdleWhileADeviceOrAKeyUsesIt(t *testing.T) {
+	w := newWorld(t)
+	ann, bot := w.app().signIn(annNumber), w.app().signIn(annNumber+"1")
+	for week := range 30 {
+		w.pass(7 * day)
+		ann.tokens = ann.do(&pb.RefreshRequest{RequestId: fmt.Sprint(week), RefreshToken: ann.tokens.RefreshToken}).(*pb.RefreshResponse).Tokens
+		_, err := call[*pb.ActAsUserResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", bot.tokens.UserId), &pb.ActAsUserRequest{})
+		must(t, err)
+	}
+	w.app().signIn(annNumber).inside(ann, true)
+	w.app().signIn(annNumber+"1").inside(bot, false) // A key does not know who has the number now.
+}
