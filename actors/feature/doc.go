@@ -40,6 +40,8 @@
 //   - A method runs on one entity: a USER(the caller, unless `to` names another) or a
 //     CONVERSATION. There, `to` names the field with its id, `creates` makes a new one, and
 //     `pair` finds that of two people. Clients cannot call internal methods.
+//   - A server key can call every method as a user. With as_tenant it can also call it in nobody's
+//     name: the caller is then an owner without a member number (see Messages.Send).
 //   - The request of a command has a string request_id, with which the kernel recognises
 //     retries. A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
 //   - An event contains what a client needs to update its screen. Use HISTORY for messages,

@@ -46,9 +46,9 @@ func (c Config) mailbox(out io.Writer) *signin.Mailbox {
 }
 
 // openDesk lets people sign in.
-func (n *node) openDesk(tokens *auth.Cache) error {
+func (n *node) openDesk() error {
 	n.desk = signin.New(signin.Deps{
-		Registry: n.host.Registry, Node: n.host, Secret: n.db.Secret(), Steady: steady, Mint: tokens.Mint, Post: n.outbound.Post, Mailbox: n.config.Mailbox, Log: n.log,
+		Registry: n.host.Registry, Node: n.host, Secret: n.db.Secret(), Steady: steady, Post: n.outbound.Post, Mailbox: n.config.Mailbox, Log: n.log,
 	})
 	return n.setAccounts(n.config)
 }

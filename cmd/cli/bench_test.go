@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -17,44 +21,49 @@ import (
 	"kith/gateway/signin"
 )
 
-// A benchServer is a whole server with accounts, and a client that costs little. Their CPU time is
-// measured together.
-type benchServer struct {
-	*served
-	b      *testing.B
-	client fasthttp.Client
-}
-
-func newBenchServer(b *testing.B) *benchServer {
+func newBenchServer(b *testing.B) *served {
 	tuneMemory(os.Getenv, os.DirFS("/"))
-	s := &benchServer{served: serve(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB"), b: b}
+	s := serve(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
 	s.desk.Mailbox = &signin.Mailbox{}
 	return s
 }
 
-// send calls a method, and returns a field of its reply.
-func (s *benchServer) send(token, method, body, field string) string {
-	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	defer fasthttp.ReleaseRequest(req)
-	defer fasthttp.ReleaseResponse(resp)
-	req.SetRequestURI(s.httpURL() + "/v1/" + method)
-	req.Header.SetMethod(fasthttp.MethodPost)
-	req.Header.SetContentType("application/json")
-	req.Header.Set("Authorization", "Bearer "+token)
-	req.SetBodyString(body)
-	err := s.client.Do(req, resp)
-	_, rest, found := strings.Cut(string(resp.Body()), `"`+field+`":`)
+// A benchConn is an HTTP connection without goroutines, so that its CPU time is that of its caller.
+type benchConn struct {
+	b    *testing.B
+	conn net.Conn
+	in   *bufio.Reader
+	resp fasthttp.Response
+}
+
+func (s *served) benchConn(b *testing.B) *benchConn {
+	conn, err := net.Dial("tcp", strings.TrimPrefix(s.httpURL(), "http://"))
+	must(b, err)
+	b.Cleanup(func() { must(b, conn.Close()) })
+	return &benchConn{b: b, conn: conn, in: bufio.NewReader(conn)}
+}
+
+func (c *benchConn) send(token, method, body string) *benchConn {
+	fmt.Fprintf(c.conn, "POST /v1/%s HTTP/1.1\r\nHost: kith\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", method, token, len(body), body)
+	return c
+}
+
+// read returns a field of the reply.
+func (c *benchConn) read(field string) string {
+	err := c.resp.Read(c.in)
+	_, rest, found := strings.Cut(string(c.resp.Body()), `"`+field+`":`)
 	if err != nil || !found {
-		s.b.Errorf("%s: %v %s", method, err, resp.Body())
+		c.b.Errorf("no %s: %v %s", field, err, c.resp.Body())
 	}
 	value, _, _ := strings.Cut(strings.TrimPrefix(rest, `"`), `"`)
 	return value
 }
 
-func cpuTime(b *testing.B) time.Duration {
-	var used syscall.Rusage
-	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+// serverTime returns the CPU time of the process without that of this thread.
+func serverTime(b *testing.B) time.Duration {
+	var all, mine syscall.Rusage
+	must(b, errors.Join(syscall.Getrusage(syscall.RUSAGE_SELF, &all), syscall.Getrusage(syscall.RUSAGE_THREAD, &mine)))
+	return time.Duration(all.Utime.Nano() + all.Stime.Nano() - mine.Utime.Nano() - mine.Stime.Nano())
 }
 
 // BenchmarkRefresh measures how a device gets its next tokens over HTTP, durably. In each round 2,000
@@ -62,25 +71,30 @@ func cpuTime(b *testing.B) time.Duration {
 func BenchmarkRefresh(b *testing.B) {
 	const people, atOnce = 2000, 50
 	s, tokens := newBenchServer(b), make([]string, people)
-	for i := range tokens {
-		challenge := s.send("", "SignIn.SendCode", fmt.Sprintf(`{%s,"to":"p%d@example.org"}`, installation, i), "challenge")
-		code := regexp.MustCompile(`\d{6}`).FindString(s.desk.Mailbox.Text())
-		tokens[i] = s.send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code), "refresh_token")
+	var conns []*benchConn
+	for range atOnce {
+		conns = append(conns, s.benchConn(b))
 	}
-	began := cpuTime(b)
+	for i := range tokens {
+		challenge := conns[i%atOnce].send("", "SignIn.SendCode", fmt.Sprintf(`{%s,"to":"p%d@example.org"}`, installation, i)).read("challenge")
+		code := regexp.MustCompile(`\d{6}`).FindString(s.desk.Mailbox.Text())
+		tokens[i] = conns[i%atOnce].send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code)).read("refresh_token")
+	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	began := serverTime(b)
 	for round := 0; b.Loop(); round++ {
 		time.Sleep(2 * time.Second)
-		var all sync.WaitGroup
-		for some := range slices.Chunk(tokens, people/atOnce) {
-			all.Go(func() {
-				for i, token := range some {
-					some[i] = s.send("", "SignIn.Refresh", fmt.Sprintf(`{%s,"request_id":"%d","refresh_token":"%s"}`, installation, round, token), "refresh_token")
-				}
-			})
+		for some := range slices.Chunk(tokens, atOnce) {
+			for i, token := range some {
+				conns[i].send("", "SignIn.Refresh", fmt.Sprintf(`{%s,"request_id":"%d","refresh_token":"%s"}`, installation, round, token))
+			}
+			for i := range some {
+				some[i] = conns[i].read("refresh_token")
+			}
 		}
-		all.Wait()
 	}
-	b.ReportMetric(float64((cpuTime(b)-began).Microseconds())/float64(b.N*people), "cpu-us/refresh")
+	b.ReportMetric(float64((serverTime(b)-began).Microseconds())/float64(b.N*people), "cpu-us/refresh")
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -92,20 +106,21 @@ func BenchmarkPasswords(b *testing.B) {
 	must(b, err)
 	hello := `{"conversation_id":` + s.direct(b).String() + `,"content":{"text":{"text":"hello"}}}`
 	took := map[string][]time.Duration{}
+	writer, turns := s.benchConn(b), map[string][]*benchConn{"alone": nil, "hashing": {s.benchConn(b), s.benchConn(b), s.benchConn(b)}}
 	var guesses atomic.Int64
 	for b.Loop() {
-		for name, guessers := range map[string]int{"alone": 0, "hashing": 4} {
+		for name, guessers := range turns {
 			end := time.Now().Add(time.Second)
 			var all sync.WaitGroup
-			for range guessers {
+			for _, c := range guessers {
 				all.Go(func() {
 					for time.Now().Before(end) {
-						s.send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"name":"nobody%d"}}`, installation, guesses.Add(1)), "detail")
+						c.send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"name":"nobody%d"}}`, installation, guesses.Add(1))).read("detail")
 					}
 				})
 			}
 			for began := time.Now(); began.Before(end); began = time.Now() {
-				s.send(ann, "Messages.Send", hello, "seq")
+				writer.send(ann, "Messages.Send", hello).read("seq")
 				took[name] = append(took[name], time.Since(began))
 				time.Sleep(time.Millisecond)
 			}

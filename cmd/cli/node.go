@@ -178,7 +178,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if n.config.Web {
 		page = web.Files()
 	}
-	if err := n.openDesk(tokens); err != nil {
+	if err := n.openDesk(); err != nil {
 		return fmt.Errorf("sign-in: %w", err)
 	}
 	n.door, err = httpapi.New(limits, httpapi.Deps{

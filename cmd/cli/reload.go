@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"maps"
@@ -188,6 +189,12 @@ func (n *node) reloadKeys(config Config) {
 func (n *node) authTenant(config Config, name string) (auth.Tenant, error) {
 	number, _ := n.host.Tenant(name) // All tenants got one at the start.
 	keys, err := config.VerifierKeys(name)
+	if err == nil && n.config.hasAccounts(name) {
+		var private ed25519.PrivateKey
+		if private, err = auth.ReadOwnKey(auth.OwnKeyPath(config.DataDir, name)); err == nil {
+			keys = append(keys, auth.AccessKey(private))
+		}
+	}
 	return auth.Tenant{Name: name, Number: number, Audience: config.Tenants[name].Audience, Keys: keys, Policy: n.host.Policy(number)}, err
 }
 

@@ -1,9 +1,7 @@
 package auth
 
 import (
-	"crypto/ed25519"
 	"crypto/sha256"
-	"slices"
 	"sync"
 	"time"
 
@@ -59,7 +57,8 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	if len(token) > MaxTokenBytes {
 		return c.verifier.Verify(token)
 	}
-	hash := hashOf(token)
+	whole := sha256.Sum256([]byte(token))
+	hash := tokenHash(whole[:])
 	known, ok := c.lookup(hash)
 	switch {
 	case !ok:
@@ -80,31 +79,6 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 		err = ErrExpired
 	}
 	return t.caller, t.lease, err
-}
-
-// Mint signs a token and remembers it, because its device is about to connect with it. That saves
-// checking the signature, which costs more than the rest of a login (BenchmarkRefresh).
-func (c *Cache) Mint(private ed25519.PrivateKey, claims Claims) (string, error) {
-	token, err := Mint(private, claims)
-	all := *c.verifier.tenants.Load()
-	i, ok := find(all, claims.Tenant)
-	if err != nil || !ok {
-		return token, err
-	}
-	t, expires := &all[i], time.Unix(claims.Expires, 0)
-	if key := slices.IndexFunc(t.Keys, OwnKey(private).same); key >= 0 && t.Audience == claims.Audience {
-		c.remember(cached{
-			hash: hashOf(token), trust: t.Keys[key].trust,
-			caller: entity.Caller{Tenant: t.Number, User: claims.User, Number: entity.UserNumber(t.Number, claims.User), Device: claims.Device},
-			issued: claims.IssuedAt, expires: expires.UnixMilli(), until: expires.Add(entity.TokenLeeway.Of(t.Policy)).UnixMilli(),
-		})
-	}
-	return token, nil
-}
-
-func hashOf(token string) tokenHash {
-	whole := sha256.Sum256([]byte(token))
-	return tokenHash(whole[:])
 }
 
 // lookup returns the entry of a token and marks it as the most recently used one.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/wneessen/go-mail/smtp"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -167,5 +168,30 @@ func TestWhatAMailServerSaysAboutAnAddressIsInNoLog(t *testing.T) {
 	w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
 	if log := w.logged.String(); !strings.Contains(log, "550") || strings.Contains(log, annMail) {
 		t.Errorf("the log says %s", log)
+	}
+}
+
+func TestMailIsNeverSentInTheClearToAnotherMachine(t *testing.T) {
+	w := newWorld(t)
+	w.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
+		fmt.Fprint(c, "220 ready\r\n")
+		for lines := bufio.NewScanner(c); lines.Scan(); fmt.Fprint(c, "250-hello\r\n250 AUTH PLAIN\r\n") {
+			if verb := lines.Text()[:4]; verb == "AUTH" || verb == "MAIL" {
+				t.Errorf("the server got %s", verb)
+			}
+		}
+	})
+	elsewhere := strings.Replace(w.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1) // It does not count as this machine.
+	w.configure(Config{Mail: Mail{Server: elsewhere, From: annMail, User: "kith", Password: password}})
+	if w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded); !strings.Contains(w.logged.String(), "STARTTLS") {
+		t.Errorf("the log says %s", &w.logged)
+	}
+}
+
+func TestTheMailServerChoosesHowToLogIn(t *testing.T) {
+	for _, offered := range []string{"PLAIN", "LOGIN"} {
+		if got, _, err := new(login).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
+			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)
+		}
 	}
 }

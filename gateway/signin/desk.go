@@ -24,7 +24,6 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
-	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
 )
@@ -51,7 +50,6 @@ type Deps struct {
 	Node     Node
 	Secret   entity.Secret    // of the store: for names and passwords, which a backup must keep
 	Steady   func() time.Time // for limits
-	Mint     func(ed25519.PrivateKey, auth.Claims) (string, error)
 	Post     func(ctx context.Context, hook outbound.Webhook, id string, body []byte) error
 	Mailbox  *Mailbox // takes the codes that nothing else sends; nil except on a development server
 	Log      *slog.Logger

@@ -31,7 +31,7 @@ func (v *visit) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.Tok
 }
 
 func (v *visit) mint(userID, device string, issuedAt int64, life time.Duration) (string, error) {
-	return v.Mint(v.Key, auth.Claims{User: userID, Tenant: v.Name, Device: device, Audience: v.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
+	return auth.MintAccess(v.Key, auth.Claims{User: userID, Tenant: v.Name, Device: device, Audience: v.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
 }
 
 // cookie returns the only kind of cookie that Kith sets. Each user has their own, because the tabs of a

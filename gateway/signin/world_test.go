@@ -65,7 +65,7 @@ func newWorld(t *testing.T, keys ...any) *world {
 	must(t, err)
 	w := &world{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &policy, Key: key}}
 	w.server.Policy(policy)
-	w.Desk = New(Deps{Registry: reg, Node: w, Steady: w.Now, Mint: auth.Mint, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&w.logged, nil))})
+	w.Desk = New(Deps{Registry: reg, Node: w, Steady: w.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&w.logged, nil))})
 	w.Set(w.tenant)
 	return w
 }

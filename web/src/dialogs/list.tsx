@@ -124,7 +124,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
 }
 
 /** readThrough is how far somebody else has read. In a group the others do not tell, but who writes has read what was before. */
-export const readThrough = (d: Dialog) => (d.peer ? d.state?.peer_read ?? 0 : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value)?.seq ?? 1) - 1);
+export const readThrough = (d: Dialog) => (d.peer ? d.state?.peer_read ?? 0 : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value && !r.body.system)?.seq ?? 1) - 1);
 
 /** wasRead says whether somebody else has read a message. It is undefined if that is nobody's business: for other people's messages and in channels. */
 export const wasRead = (d: Dialog, message: Message, through?: number) =>
