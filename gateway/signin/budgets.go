@@ -70,8 +70,10 @@ func (v *visit) total(key entity.Count, of string) budget {
 	return budget{v.budgets.totals, of, limit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
 }
 
+// refreshes are counted by address, too. Otherwise a thief could use them up, and the request of the owner
+// that ends the device would never arrive.
 func (v *visit) refreshes(t *pb.Ticket) budget {
-	return budget{v.budgets.devices, fmt.Sprint(t.Proves.Id), limit.Per(refreshesPerMinute.Of(v.Policy), time.Minute), "new tokens for this device"}
+	return budget{v.budgets.devices, fmt.Sprint(t.Proves.Id, limit.AddressOf(v.From)), limit.Per(refreshesPerMinute.Of(v.Policy), time.Minute), "new tokens for this device"}
 }
 
 // spend takes one from each budget, or from none.

@@ -107,3 +107,13 @@ func TestAnAccountIsNotIdleWhileADeviceOrAKeyUsesIt(t *testing.T) {
 	w.app().signIn(annNumber).inside(ann, true)
 	w.app().signIn(annNumber+"1").inside(bot, false) // A key does not know who has the number now.
 }
+
+func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
+	w := newWorld(t, "refreshes_per_minute", 1)
+	ann, eve := w.app().signIn(annMail), w.stranger(1)
+	eve.is = ann.is
+	stolen := &pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}
+	eve.do(stolen)
+	eve.refused(stolen, entity.Exhausted)
+	ann.refused(&pb.RefreshRequest{RequestId: "2", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
+}
