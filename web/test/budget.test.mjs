@@ -28,15 +28,27 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     assert.ok(size <= 90 * KB, `the first load has ${size} bytes: ${[...loaded]}`);
     assert.deepEqual(await ann.page.evaluate(() => globalThis.moved), [], 'something on the screen moved while it loaded');
 
-    for (const place of [`c/${talk}`, `c/${talk}/details`, 'people', `people/${bob.id}`, 'settings', 'settings/profile', 'settings/privacy', 'settings/devices', 'settings/language', 'settings/keys', 'settings/terms']) {
-      await ann.page.evaluate((to) => { location.hash = `#/${to}`; }, place);
-      await ann.page.waitForLoadState('networkidle');
+    for (const place of [`c/${talk}`, `c/${talk}/details`, 'people', `people/${bob.id}`, 'settings', 'settings/profile', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/keys', 'settings/terms']) {
+      await open(ann.page, place);
       const more = [...await files(ann.page)].filter((file) => !loaded.has(file));
       const size = await sizeOf(more);
       assert.ok(size <= 25 * KB, `${place} loads ${size} bytes: ${more}`);
       for (const file of more) loaded.add(file);
     }
   });
+}
+
+/** open shows a screen, and waits until it loads nothing more. Playwright's networkidle only does that once for a page. */
+async function open(page, place) {
+  const loading = [];
+  const note = (request) => loading.push(request.response().then((r) => r?.finished()));
+  page.on('request', note);
+  await page.evaluate((to) => { location.hash = `#/${to}`; }, place);
+  do {
+    await Promise.all(loading.splice(0));
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 500))));
+  } while (loading.length);
+  page.off('request', note);
 }
 
 /** files are the addresses of everything that a page has loaded. */
