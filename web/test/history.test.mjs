@@ -41,6 +41,25 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   await until(true, () => isInView(ann, 'and another one'));
 });
 
+story('a flood of messages is drawn in batches, so the page does not freeze', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.reader('Bob');
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'Here they come');
+  await ann.opens('Bob');
+  await ann.sees('Here they come');
+  await ann.log.evaluate((log) => {
+    window.drawn = 0;
+    new MutationObserver(() => window.drawn++).observe(log, { childList: true, subtree: true });
+  });
+  const flood = 400;
+  await Promise.all(Array.from({ length: flood }, (_, n) => bob.says(talk, `m-${n}`)));
+  await bob.says(talk, 'That was all');
+  await until(true, () => isInView(ann, 'That was all'));
+  const drawn = await ann.page.evaluate(() => window.drawn);
+  assert.ok(drawn < flood / 2, `${flood} messages were drawn in ${drawn} steps`);
+});
+
 story('who reads old messages and writes sees what they wrote', async (world) => {
   const ann = await world.person('Ann');
   const bob = await world.reader('Bob');

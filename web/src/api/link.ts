@@ -1,6 +1,6 @@
 // The way to the server: one socket, typed calls, and what the server says by itself.
 
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
 import type { Event, Methods, PersonItem } from './types.gen.ts';
 
@@ -63,10 +63,11 @@ export function connect(token: string, listener: Listener) {
     // A conversation that comes or goes later is new, or has become small or large.
     subscribed: (s) => { if (s.wasRecovering ? !s.recovered : !joining) listener.behind(); },
     unsubscribed: () => listener.behind(),
-    publication: (p) => listener.event(p.channel, p.data),
-    message: (m) => listener.signal(m.data),
+    publication: (p) => gather(() => listener.event(p.channel, p.data)),
+    message: (m) => gather(() => listener.signal(m.data)),
     connecting: () => { open.value = false; },
     disconnected: (d) => {
+      deliver();
       open.value = false;
       ended.value ||= d.code;
     },
@@ -74,6 +75,28 @@ export function connect(token: string, listener: Listener) {
   for (const [name, hear] of Object.entries(events)) client.on(name as keyof ClientEvents, hear as () => void);
   ended.value = 0;
   client.connect();
+}
+
+// Events that arrive close together are drawn together: one by one, thousands froze the page for
+// minutes. They are gathered for as long as the last drawing took, within these bounds, in ms.
+const gathering = { least: 10, most: 500, now: 10 };
+const gathered: (() => void)[] = [];
+
+function gather(tell: () => void) {
+  if (gathered.push(tell) === 1) setTimeout(deliver, gathering.now);
+}
+
+/** deliver passes on what was gathered. It also runs before each reply, which must not overtake an event. */
+function deliver() {
+  if (!gathered.length) return;
+  const began = performance.now();
+  batch(() => {
+    for (const tell of gathered.splice(0)) {
+      try { tell(); } catch (error) { reportError(error); } // One event that fails must not take the others with it.
+    }
+  });
+  // Preact has queued the drawing as a microtask, so this one runs after it.
+  queueMicrotask(() => { gathering.now = Math.min(gathering.most, gathering.least + performance.now() - began); });
 }
 
 /** signedOut is the code for a device that was signed out on another one. */
@@ -103,6 +126,8 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
     throw new Refused(code < 100 ? 'lost' : codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
+  } finally {
+    deliver();
   }
 }
 
@@ -116,7 +141,7 @@ export function watch(conversation: number, listener: Listener, began: () => voi
   let subscription = client?.getSubscription(channel);
   if (client && !subscription) {
     subscription = client.newSubscription(channel);
-    subscription.on('publication', (p) => listener.event(channel, p.data));
+    subscription.on('publication', (p) => gather(() => listener.event(channel, p.data)));
     subscription.on('subscribed', (s) => { if (!s.recovered) began(); });
     subscription.subscribe();
   }

@@ -1,1 +1,0 @@
-export{n as confirmed}from"./changes-BkK5SO-4.js";

@@ -1,0 +1,1 @@
+export{n as askedElsewhere,r as takenByOperator}from"./copied-C2DYRbW-.js";

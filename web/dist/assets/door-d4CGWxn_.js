@@ -1,0 +1,1 @@
+export{i as renew,a as renews}from"./door-DVpgJflh.js";
