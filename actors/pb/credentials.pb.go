@@ -786,6 +786,7 @@ type ShowLinkResponse struct {
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // As it describes itself.
 	Network       string                 `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
 	Nearby        bool                   `protobuf:"varint,4,opt,name=nearby,proto3" json:"nearby,omitempty"` // It is in the same network as the caller.
+	City          string                 `protobuf:"bytes,5,opt,name=city,proto3" json:"city,omitempty"`      // Where its network is, if the server knows.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -846,6 +847,13 @@ func (x *ShowLinkResponse) GetNearby() bool {
 		return x.Nearby
 	}
 	return false
+}
+
+func (x *ShowLinkResponse) GetCity() string {
+	if x != nil {
+		return x.City
+	}
+	return ""
 }
 
 type RecognizeDeviceRequest struct {
@@ -1290,12 +1298,13 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\rR\x02id\"\x1a\n" +
 	"\x18RemoveCredentialResponse\"%\n" +
 	"\x0fShowLinkRequest\x12\x12\n" +
-	"\x04link\x18\x01 \x01(\tR\x04link\"z\n" +
+	"\x04link\x18\x01 \x01(\tR\x04link\"\x8e\x01\n" +
 	"\x10ShowLinkResponse\x12\x1c\n" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\anetwork\x18\x03 \x01(\tR\anetwork\x12\x16\n" +
-	"\x06nearby\x18\x04 \x01(\bR\x06nearby\"p\n" +
+	"\x06nearby\x18\x04 \x01(\bR\x06nearby\x12\x12\n" +
+	"\x04city\x18\x05 \x01(\tR\x04city\"p\n" +
 	"\x16RecognizeDeviceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1b\n" +

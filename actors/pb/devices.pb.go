@@ -429,6 +429,7 @@ type DeviceItem struct {
 	App           string                 `protobuf:"bytes,5,opt,name=app,proto3" json:"app,omitempty"`
 	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`             // Unix milliseconds.
 	ConnectedAt   int64                  `protobuf:"varint,7,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                                   // Where it has signed in, if the server knows.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -510,6 +511,13 @@ func (x *DeviceItem) GetConnectedAt() int64 {
 		return x.ConnectedAt
 	}
 	return 0
+}
+
+func (x *DeviceItem) GetCity() string {
+	if x != nil {
+		return x.City
+	}
+	return ""
 }
 
 type SignOutDeviceRequest struct {
@@ -908,6 +916,7 @@ type Device struct {
 	// the server's clock. That happens when the clock of the token issuer is ahead.
 	IssuedAt      int64  `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
 	Login         *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // If it has a refresh token.
+	City          string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // Where it has signed in, if the server knows.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -996,6 +1005,13 @@ func (x *Device) GetLogin() *Login {
 		return x.Login
 	}
 	return nil
+}
+
+func (x *Device) GetCity() string {
+	if x != nil {
+		return x.City
+	}
+	return ""
 }
 
 // A Login says which refresh token of a device is the current one. No token can be computed from it.
@@ -1190,7 +1206,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\brequired\x18\x03 \x01(\tR\brequired\"\x14\n" +
 	"\x12ListDevicesRequest\"D\n" +
 	"\x13ListDevicesResponse\x12-\n" +
-	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\xb1\x01\n" +
+	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\xc5\x01\n" +
 	"\n" +
 	"DeviceItem\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
@@ -1199,7 +1215,8 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x03sdk\x18\x04 \x01(\tR\x03sdk\x12\x10\n" +
 	"\x03app\x18\x05 \x01(\tR\x03app\x12\x19\n" +
 	"\badded_at\x18\x06 \x01(\x03R\aaddedAt\x12!\n" +
-	"\fconnected_at\x18\a \x01(\x03R\vconnectedAt\"~\n" +
+	"\fconnected_at\x18\a \x01(\x03R\vconnectedAt\x12\x12\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"~\n" +
 	"\x14SignOutDeviceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1d\n" +
@@ -1227,7 +1244,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\breplaced\x18\x03 \x01(\bR\breplaced:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xbd\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xd1\x02\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1236,7 +1253,8 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\badded_at\x18\x05 \x01(\x03R\aaddedAt\x12!\n" +
 	"\fconnected_at\x18\x06 \x01(\x03R\vconnectedAt\x12\x1b\n" +
 	"\tissued_at\x18\a \x01(\x03R\bissuedAt\x12*\n" +
-	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"O\n" +
+	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
+	"\x04city\x18\t \x01(\tR\x04city:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"O\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +

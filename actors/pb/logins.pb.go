@@ -97,6 +97,7 @@ type Proved struct {
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // Of the challenge. Each is used once.
 	WrongTries    uint32                 `protobuf:"varint,3,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // That came before it.
+	NewSimCard    bool                   `protobuf:"varint,4,opt,name=new_sim_card,json=newSimCard,proto3" json:"new_sim_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -150,6 +151,13 @@ func (x *Proved) GetWrongTries() uint32 {
 		return x.WrongTries
 	}
 	return 0
+}
+
+func (x *Proved) GetNewSimCard() bool {
+	if x != nil {
+		return x.NewSimCard
+	}
+	return false
 }
 
 // A Ticket is what the gateway gives to a client to get it back later: a challenge, a link or a
@@ -967,6 +975,9 @@ type EnterRequest struct {
 	Os            string                 `protobuf:"bytes,5,opt,name=os,proto3" json:"os,omitempty"`
 	App           string                 `protobuf:"bytes,6,opt,name=app,proto3" json:"app,omitempty"`
 	Network       string                 `protobuf:"bytes,7,opt,name=network,proto3" json:"network,omitempty"`
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
+	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
+	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1050,6 +1061,88 @@ func (x *EnterRequest) GetNetwork() string {
 	return ""
 }
 
+func (x *EnterRequest) GetCity() string {
+	if x != nil {
+		return x.City
+	}
+	return ""
+}
+
+func (x *EnterRequest) GetRegion() *Region {
+	if x != nil {
+		return x.Region
+	}
+	return nil
+}
+
+func (x *EnterRequest) GetDataCentre() bool {
+	if x != nil {
+		return x.DataCentre
+	}
+	return false
+}
+
+// A Region is roughly where a network is.
+type Region struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Latitude      int32                  `protobuf:"zigzag32,1,opt,name=latitude,proto3" json:"latitude,omitempty"` // Whole degrees, like the longitude.
+	Longitude     int32                  `protobuf:"zigzag32,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	RadiusKm      uint32                 `protobuf:"varint,3,opt,name=radius_km,json=radiusKm,proto3" json:"radius_km,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Region) Reset() {
+	*x = Region{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Region) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Region) ProtoMessage() {}
+
+func (x *Region) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Region.ProtoReflect.Descriptor instead.
+func (*Region) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Region) GetLatitude() int32 {
+	if x != nil {
+		return x.Latitude
+	}
+	return 0
+}
+
+func (x *Region) GetLongitude() int32 {
+	if x != nil {
+		return x.Longitude
+	}
+	return 0
+}
+
+func (x *Region) GetRadiusKm() uint32 {
+	if x != nil {
+		return x.RadiusKm
+	}
+	return 0
+}
+
 type EnterResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the access token, in Unix milliseconds; 0: the proofs are not enough.
@@ -1062,7 +1155,7 @@ type EnterResponse struct {
 
 func (x *EnterResponse) Reset() {
 	*x = EnterResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1167,7 @@ func (x *EnterResponse) String() string {
 func (*EnterResponse) ProtoMessage() {}
 
 func (x *EnterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1180,7 @@ func (x *EnterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterResponse.ProtoReflect.Descriptor instead.
 func (*EnterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EnterResponse) GetIssuedAt() int64 {
@@ -1130,7 +1223,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1235,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1248,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1195,7 +1288,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1300,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1313,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1239,7 +1332,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1344,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1357,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *Proved {
@@ -1282,7 +1375,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1294,7 +1387,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1307,7 +1400,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 type KeepCredentialRequest struct {
@@ -1321,7 +1414,7 @@ type KeepCredentialRequest struct {
 
 func (x *KeepCredentialRequest) Reset() {
 	*x = KeepCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1426,7 @@ func (x *KeepCredentialRequest) String() string {
 func (*KeepCredentialRequest) ProtoMessage() {}
 
 func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1439,7 @@ func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialRequest.ProtoReflect.Descriptor instead.
 func (*KeepCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *KeepCredentialRequest) GetProved() *Proved {
@@ -1378,7 +1471,7 @@ type KeepCredentialResponse struct {
 
 func (x *KeepCredentialResponse) Reset() {
 	*x = KeepCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1483,7 @@ func (x *KeepCredentialResponse) String() string {
 func (*KeepCredentialResponse) ProtoMessage() {}
 
 func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1496,7 @@ func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialResponse.ProtoReflect.Descriptor instead.
 func (*KeepCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 type LoseCredentialRequest struct {
@@ -1415,7 +1508,7 @@ type LoseCredentialRequest struct {
 
 func (x *LoseCredentialRequest) Reset() {
 	*x = LoseCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1427,7 +1520,7 @@ func (x *LoseCredentialRequest) String() string {
 func (*LoseCredentialRequest) ProtoMessage() {}
 
 func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1440,7 +1533,7 @@ func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialRequest.ProtoReflect.Descriptor instead.
 func (*LoseCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LoseCredentialRequest) GetName() string {
@@ -1458,7 +1551,7 @@ type LoseCredentialResponse struct {
 
 func (x *LoseCredentialResponse) Reset() {
 	*x = LoseCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1563,7 @@ func (x *LoseCredentialResponse) String() string {
 func (*LoseCredentialResponse) ProtoMessage() {}
 
 func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1576,7 @@ func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialResponse.ProtoReflect.Descriptor instead.
 func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 type MayRenameRequest struct {
@@ -1495,7 +1588,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1600,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1613,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -1538,7 +1631,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1643,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1656,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 type AskResetRequest struct {
@@ -1575,7 +1668,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1587,7 +1680,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1693,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1620,7 +1713,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1725,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1738,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -1670,7 +1763,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1775,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1788,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 type EndResetResponse struct {
@@ -1706,7 +1799,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1811,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1824,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -1745,7 +1838,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1850,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +1863,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -1798,7 +1891,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1903,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1916,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -1850,13 +1943,15 @@ type KnownDevice struct {
 	Unusual       *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
 	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
 	ApprovedBy    string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // The device that has read its QR code, and needs no warning.
+	Region        *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                           // Of its last sign-in,
+	SeenAt        int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`            // which was at this time.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1963,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1976,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -1933,6 +2028,20 @@ func (x *KnownDevice) GetApprovedBy() string {
 	return ""
 }
 
+func (x *KnownDevice) GetRegion() *Region {
+	if x != nil {
+		return x.Region
+	}
+	return nil
+}
+
+func (x *KnownDevice) GetSeenAt() int64 {
+	if x != nil {
+		return x.SeenAt
+	}
+	return 0
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1944,7 +2053,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2065,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2078,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2000,7 +2109,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2121,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2134,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2074,14 +2183,16 @@ var File_actors_feature_signin_logins_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"n\n" +
+	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x90\x01\n" +
 	"\x06Proved\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\x12\x1f\n" +
 	"\vwrong_tries\x18\x03 \x01(\rR\n" +
-	"wrongTries\"\xe1\x02\n" +
+	"wrongTries\x12 \n" +
+	"\fnew_sim_card\x18\x04 \x01(\bR\n" +
+	"newSimCard\"\xe1\x02\n" +
 	"\x06Ticket\x12%\n" +
 	"\x03use\x18\x01 \x01(\x0e2\x13.kith.v1.Ticket.UseR\x03use\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x14\n" +
@@ -2142,7 +2253,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
-	"\x06exists\x18\x04 \x01(\bR\x06exists\"\xc8\x01\n" +
+	"\x06exists\x18\x04 \x01(\bR\x06exists\"\xa6\x02\n" +
 	"\fEnterRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
 	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
@@ -2150,7 +2261,16 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x05model\x18\x04 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x05 \x01(\tR\x02os\x12\x10\n" +
 	"\x03app\x18\x06 \x01(\tR\x03app\x12\x18\n" +
-	"\anetwork\x18\a \x01(\tR\anetwork\"\x9c\x01\n" +
+	"\anetwork\x18\a \x01(\tR\anetwork\x12\x12\n" +
+	"\x04city\x18\b \x01(\tR\x04city\x12'\n" +
+	"\x06region\x18\t \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x1f\n" +
+	"\vdata_centre\x18\n" +
+	" \x01(\bR\n" +
+	"dataCentre\"_\n" +
+	"\x06Region\x12\x1a\n" +
+	"\blatitude\x18\x01 \x01(\x11R\blatitude\x12\x1c\n" +
+	"\tlongitude\x18\x02 \x01(\x11R\tlongitude\x12\x1b\n" +
+	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\x9c\x01\n" +
 	"\rEnterResponse\x12\x1b\n" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12:\n" +
@@ -2198,7 +2318,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\banswered\x18\x06 \x01(\bR\banswered:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xdf\x02\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xa1\x03\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -2208,7 +2328,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\aunusual\x18\x05 \x01(\v2\x16.kith.v1.SecurityEntryR\aunusual\x12\x19\n" +
 	"\badded_at\x18\x06 \x01(\x03R\aaddedAt\x12%\n" +
 	"\vapproved_by\x18\a \x01(\tB\x04\xb0\xb5\x18\x01R\n" +
-	"approvedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
+	"approvedBy\x12'\n" +
+	"\x06region\x18\b \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x17\n" +
+	"\aseen_at\x18\t \x01(\x03R\x06seenAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xdc\t\n" +
@@ -2247,7 +2369,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2267,80 +2389,83 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*LookAtLoginRequest)(nil),      // 15: kith.v1.LookAtLoginRequest
 	(*LookAtLoginResponse)(nil),     // 16: kith.v1.LookAtLoginResponse
 	(*EnterRequest)(nil),            // 17: kith.v1.EnterRequest
-	(*EnterResponse)(nil),           // 18: kith.v1.EnterResponse
-	(*RotateRequest)(nil),           // 19: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 20: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 21: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 22: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),   // 23: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),  // 24: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),   // 25: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),  // 26: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),        // 27: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 28: kith.v1.MayRenameResponse
-	(*AskResetRequest)(nil),         // 29: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 30: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 31: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 32: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 33: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 34: kith.v1.CredentialHolder
-	(*KnownDevice)(nil),             // 35: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 36: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 37: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 38: kith.v1.Credential
-	(Credential_Way)(0),             // 39: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 40: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 41: kith.v1.SecurityEntry
+	(*Region)(nil),                  // 18: kith.v1.Region
+	(*EnterResponse)(nil),           // 19: kith.v1.EnterResponse
+	(*RotateRequest)(nil),           // 20: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 21: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 22: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 23: kith.v1.ConfirmLoginResponse
+	(*KeepCredentialRequest)(nil),   // 24: kith.v1.KeepCredentialRequest
+	(*KeepCredentialResponse)(nil),  // 25: kith.v1.KeepCredentialResponse
+	(*LoseCredentialRequest)(nil),   // 26: kith.v1.LoseCredentialRequest
+	(*LoseCredentialResponse)(nil),  // 27: kith.v1.LoseCredentialResponse
+	(*MayRenameRequest)(nil),        // 28: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 29: kith.v1.MayRenameResponse
+	(*AskResetRequest)(nil),         // 30: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 31: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 32: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 33: kith.v1.EndResetResponse
+	(*Attempts)(nil),                // 34: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 35: kith.v1.CredentialHolder
+	(*KnownDevice)(nil),             // 36: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 37: kith.v1.UsedProof
+	(*Attempts_Attempt)(nil),        // 38: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 39: kith.v1.Credential
+	(Credential_Way)(0),             // 40: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 41: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 42: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	38, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	39, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	39, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	38, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	40, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	39, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
 	1,  // 5: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 6: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	40, // 7: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
-	1,  // 8: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
-	1,  // 9: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
-	1,  // 10: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	37, // 11: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	41, // 12: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	3,  // 13: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 14: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 15: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 16: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 17: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 18: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 19: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	17, // 20: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	19, // 21: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	21, // 22: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	23, // 23: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	25, // 24: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	27, // 25: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	29, // 26: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	31, // 27: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 28: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 29: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 30: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 31: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 32: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 33: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 34: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	18, // 35: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	20, // 36: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	22, // 37: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	24, // 38: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	26, // 39: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	28, // 40: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	30, // 41: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	32, // 42: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	28, // [28:43] is the sub-list for method output_type
-	13, // [13:28] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	18, // 7: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
+	41, // 8: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	1,  // 9: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
+	1,  // 10: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
+	1,  // 11: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
+	38, // 12: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	42, // 13: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	18, // 14: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	3,  // 15: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 16: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 17: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 18: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 19: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 20: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 21: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	17, // 22: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	20, // 23: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	22, // 24: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	24, // 25: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	26, // 26: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	28, // 27: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	30, // 28: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	32, // 29: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	4,  // 30: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 31: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 32: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 33: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 34: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 35: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 36: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	19, // 37: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	21, // 38: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	23, // 39: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	25, // 40: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	27, // 41: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	29, // 42: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	31, // 43: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	33, // 44: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	30, // [30:45] is the sub-list for method output_type
+	15, // [15:30] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -2357,7 +2482,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -174,6 +174,9 @@ const (
 	SecurityEntry_AFTER_WRONG_TRIES  SecurityEntry_Doubt = 3
 	SecurityEntry_AFTER_LONG_ABSENCE SecurityEntry_Doubt = 4
 	SecurityEntry_MANY_AT_ONCE       SecurityEntry_Doubt = 5
+	SecurityEntry_IMPOSSIBLE_TRAVEL  SecurityEntry_Doubt = 6 // No plane would have got there since an earlier sign-in.
+	SecurityEntry_DATA_CENTRE        SecurityEntry_Doubt = 7 // The address belongs to rented servers, a VPN or Tor.
+	SecurityEntry_NEW_SIM_CARD       SecurityEntry_Doubt = 8 // The carrier says that the number has lately moved to another card.
 )
 
 // Enum value maps for SecurityEntry_Doubt.
@@ -185,6 +188,9 @@ var (
 		3: "AFTER_WRONG_TRIES",
 		4: "AFTER_LONG_ABSENCE",
 		5: "MANY_AT_ONCE",
+		6: "IMPOSSIBLE_TRAVEL",
+		7: "DATA_CENTRE",
+		8: "NEW_SIM_CARD",
 	}
 	SecurityEntry_Doubt_value = map[string]int32{
 		"DOUBT_UNSPECIFIED":  0,
@@ -193,6 +199,9 @@ var (
 		"AFTER_WRONG_TRIES":  3,
 		"AFTER_LONG_ABSENCE": 4,
 		"MANY_AT_ONCE":       5,
+		"IMPOSSIBLE_TRAVEL":  6,
+		"DATA_CENTRE":        7,
+		"NEW_SIM_CARD":       8,
 	}
 )
 
@@ -409,6 +418,7 @@ type SecurityEntry struct {
 	Network       string                 `protobuf:"bytes,5,opt,name=network,proto3" json:"network,omitempty"` // Of a sign-in, without the end of the address: "203.0.113.0/24".
 	Doubts        []SecurityEntry_Doubt  `protobuf:"varint,6,rep,packed,name=doubts,proto3,enum=kith.v1.SecurityEntry_Doubt" json:"doubts,omitempty"`
 	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"` // The name of the key that has done it, if one has.
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                            // Where the network is, if the server knows: "Leeds, GB".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -492,6 +502,13 @@ func (x *SecurityEntry) GetServerKey() string {
 	return ""
 }
 
+func (x *SecurityEntry) GetCity() string {
+	if x != nil {
+		return x.City
+	}
+	return ""
+}
+
 var File_actors_user_security_proto protoreflect.FileDescriptor
 
 const file_actors_user_security_proto_rawDesc = "" +
@@ -522,7 +539,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\breset_at\x18\x03 \x01(\x03R\aresetAt\x12\x1f\n" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
-	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xcd\x05\n" +
+	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x9b\x06\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -531,7 +548,8 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\anetwork\x18\x05 \x01(\tR\anetwork\x124\n" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
-	"server_key\x18\a \x01(\tR\tserverKey\"\xe3\x01\n" +
+	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xe3\x01\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -547,7 +565,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tSUSPENDED\x10\n" +
 	"\x12\x0e\n" +
 	"\n" +
-	"REINSTATED\x10\v\"\x80\x01\n" +
+	"REINSTATED\x10\v\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -555,7 +573,10 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\vNEW_NETWORK\x10\x02\x12\x15\n" +
 	"\x11AFTER_WRONG_TRIES\x10\x03\x12\x16\n" +
 	"\x12AFTER_LONG_ABSENCE\x10\x04\x12\x10\n" +
-	"\fMANY_AT_ONCE\x10\x05:`\x9a\xb5\x18\\\b\x91\x02\x1a/to show them what has happened to their account*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x11security_log_lifeB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
+	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
+	"\vDATA_CENTRE\x10\a\x12\x10\n" +
+	"\fNEW_SIM_CARD\x10\b:`\x9a\xb5\x18\\\b\x91\x02\x1a/to show them what has happened to their account*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x11security_log_lifeB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_security_proto_rawDescOnce sync.Once

@@ -63,8 +63,9 @@ func (n *node) setAccounts(config Config) error {
 			continue
 		}
 		key, err := auth.ReadOwnKey(auth.OwnKeyPath(n.config.DataDir, name))
-		if errs = append(errs, err); err == nil {
-			n.desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.host.Policy(number), Audience: t.Audience, Key: key, Page: n.signInURL})
+		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
+		if errs = append(errs, err, unread); err == nil && unread == nil {
+			n.desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.signInURL})
 		}
 	}
 	return errors.Join(errs...)

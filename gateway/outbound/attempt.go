@@ -240,10 +240,11 @@ func reason(what string, err error) error {
 
 // Post signs a body and sends it to a webhook once, at once. It is for what must not be stored, and is
 // useless later.
-func (w *Worker) Post(ctx context.Context, hook Webhook, id string, body []byte) error {
+func (w *Worker) Post(ctx context.Context, hook Webhook, id string, body []byte) ([]byte, error) {
+	var answer bytes.Buffer
 	e, err := w.endpoint("", hook)
 	if err == nil {
-		_, err = e.post(ctx, id, body, io.Discard)
+		_, err = e.post(ctx, id, body, &answer)
 	}
-	return err
+	return answer.Bytes(), err
 }

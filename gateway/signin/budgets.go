@@ -21,7 +21,7 @@ var (
 	paidCodes = entity.NewCount("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
 		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Known devices have a tenth more. Unused ones add up for one day, and a restart begins with that many."})
 	mailedCodes = entity.NewCount("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
-		About: "is the same for mail."})
+		About: "bounds all mails of a tenant, as phone_codes_per_day bounds SMS; 0: no limit."})
 	refreshesPerMinute = entity.NewCount("refreshes_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds how often one device gets new tokens; 0: no limit."})
 )

@@ -31,6 +31,9 @@ const (
 // the one whose hash is stored, whatever a mail server makes of the rest.
 var mailAddress = regexp.MustCompile(`^[\w'+=-]+(\.[\w'+=-]+)*@[a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)+$`)
 
+// simNotes are equally long, so that a challenge says nothing about a number.
+var simNotes = map[bool]string{false: "old", true: "new"}
+
 var separators = strings.NewReplacer("(0)", "", " ", "", "-", "", "(", "", ")", "", ".", "")
 
 // address returns a mail address or a phone number in its one spelling, and the credential for it.
@@ -83,11 +86,16 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	if resp.AgainIn, err = v.allow(t.Proves, req.Ticket, costs); err != nil {
 		return nil, err
 	}
-	l.Code, resp.Challenge = v.code(t), v.tickets.close(t)
-	if err := v.deliver(l, req.Language); err != nil {
+	l.Code = v.code(t)
+	got, err := v.deliver(l, req.Language)
+	if err != nil { // The budgets stay spent: a service that answers too late may have sent it, and charges for it.
 		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
 		return nil, err
 	}
+	if c.Way == pb.Credential_PHONE {
+		t.Notes = append(t.Notes, simNotes[got.NewSIMCard])
+	}
+	resp.Challenge = v.tickets.close(t)
 	return resp, nil
 }
 
@@ -131,7 +139,8 @@ func (v *visit) asker(c *pb.Credential, ticket string) (device string, known boo
 
 // code returns the code of a challenge: a keyed hash of its name, its id, its device and its time.
 func (v *visit) code(t *pb.Ticket) string {
-	return fmt.Sprintf("%06d", binary.BigEndian.Uint64(v.tickets.derive("code", t))%1_000_000)
+	of := &pb.Ticket{Proves: t.Proves, Device: t.Device, Until: t.Until}
+	return fmt.Sprintf("%06d", binary.BigEndian.Uint64(v.tickets.derive("code", of))%1_000_000)
 }
 
 // checkCode says whether a code is right only after the guess was counted durably.
@@ -146,7 +155,7 @@ func (v *visit) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
 	case tried.First && len(t.Notes) > 0:
 		v.refund(v.prefix(t.Notes[0]))
 	}
-	t.Proves.WrongTries = tried.WrongTries
+	t.Proves.WrongTries, t.Proves.NewSimCard = tried.WrongTries, slices.Contains(t.Notes, simNotes[true])
 	return t.Proves, nil
 }
 

@@ -27,6 +27,12 @@ type Config struct {
 	// BreachedPasswords is a service that knows stolen passwords, which are then refused, for example
 	// "https://api.pwnedpasswords.com/range/". It gets five characters of a hash. Default: none.
 	BreachedPasswords string `koanf:"breached_passwords"`
+	// NetworkMaps are .mmdb files, such as GeoLite2 City and ASN, or those of DB-IP. With them people see the
+	// city of a sign-in, and one from too far away is unusual. They are held in memory. Default: none.
+	NetworkMaps []string `koanf:"network_maps"`
+	// DataCentres are networks from which a sign-in is unusual, for example "AS16509". A map must have
+	// these numbers. Default: only those that a map calls anonymous.
+	DataCentres []string `koanf:"data_centres"`
 	// Mail sends codes to mail addresses.
 	Mail Mail `koanf:"mail"`
 	// Phone sends codes to phone numbers.
@@ -76,7 +82,10 @@ type Provider struct {
 // Connections returns how many file descriptors a tenant may need for other servers.
 func (c Config) Connections() int { return (3 + len(c.Providers)) * maxOutside }
 
-var numberStart = regexp.MustCompile(`^\+[1-9][0-9]{0,8}$`)
+var (
+	numberStart   = regexp.MustCompile(`^\+[1-9][0-9]{0,8}$`)
+	networkNumber = regexp.MustCompile(`^AS[1-9][0-9]*$`)
+)
 
 // Validate reports everything that is wrong, one line each. Each line begins with a setting.
 func (c Config) Validate() error {
@@ -89,6 +98,9 @@ func (c Config) Validate() error {
 	const safe = "an address with https://, or with http:// on this machine"
 	must(c.URL == "" || c.URL != "*" && httpapi.ValidOrigin(c.URL), "url", "a scheme and a host without a path, for example https://chat.example.com")
 	must(c.BreachedPasswords == "" || private(c.BreachedPasswords), "breached_passwords", safe)
+	for _, number := range c.DataCentres {
+		must(networkNumber.MatchString(number) && len(c.NetworkMaps) > 0, "data_centres", "numbers like AS16509, of a map in network_maps")
+	}
 	if c.Mail != (Mail{}) {
 		_, _, err := c.Mail.address()
 		must(err == nil, "mail.server", "host:port, for example smtp.example.com:587")

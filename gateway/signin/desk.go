@@ -50,7 +50,7 @@ type Deps struct {
 	Node     Node
 	Secret   entity.Secret    // of the store: for names and passwords, which a backup must keep
 	Steady   func() time.Time // for limits
-	Post     func(ctx context.Context, hook outbound.Webhook, id string, body []byte) error
+	Post     func(ctx context.Context, hook outbound.Webhook, id string, body []byte) (answer []byte, err error)
 	Mailbox  *Mailbox // takes the codes that nothing else sends; nil except on a development server
 	Log      *slog.Logger
 }
@@ -62,6 +62,7 @@ type Tenant struct {
 	Number   entity.Tenant
 	Policy   *entity.Policy
 	Audience string
+	Maps     NetworkMaps
 	Key      ed25519.PrivateKey // signs tokens. It is in no backup, so codes and tickets depend on it, too
 	Page     func() string      // the address of the web client, if Config.URL is empty
 }

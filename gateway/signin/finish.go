@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/base32"
 	"fmt"
+	"slices"
 	"strings"
 
 	"kith/actors/entity"
@@ -67,8 +68,10 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	if in.user == "" {
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: v.link(in.first)}}, nil
 	}
+	from := v.Maps.find(v.From)
 	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
-		First: in.first, Second: in.second, Create: in.create, Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App, Network: v.network(),
+		First: in.first, Second: in.second, Create: in.create, Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
+		Network: v.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(v.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
 	if err != nil {
 		return nil, err

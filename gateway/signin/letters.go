@@ -41,8 +41,13 @@ var wordings = map[string][2]string{
 	"zh": {"%[2]s 验证码", "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。"},
 }
 
+// A receipt is what the webhook may answer.
+type receipt struct {
+	NewSIMCard bool `json:"new_sim_card"`
+}
+
 // deliver returns when a mail server or the webhook has taken a letter. No queue keeps it.
-func (v *visit) deliver(l letter, language string) error {
+func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 	words := cmp.Or(wordings[language], wordings["en"])
 	if l.Tenant = v.Name; l.By == byCall {
 		l.From = v.Phone.CallsFrom + l.Code
@@ -51,18 +56,23 @@ func (v *visit) deliver(l letter, language string) error {
 	}
 	switch {
 	case l.By == byMail && v.Mail.Server != "":
-		return v.reach(v.mailing, func(ctx context.Context) error {
+		return got, v.reach(v.mailing, func(ctx context.Context) error {
 			return v.Mail.send(ctx, l, fmt.Sprintf(words[0], l.Code, v.host()), v.host())
 		})
 	case l.By != byMail && v.Phone.URL != "":
 		body, err := json.Marshal(map[string]any{"type": "code." + l.By, "timestamp": v.Node.Now().UTC(), "data": l})
 		if err != nil {
-			return err
+			return got, err
 		}
-		return v.reach(v.texting, func(ctx context.Context) error { return v.Post(ctx, v.Phone.webhook(), "code_"+rand.Text(), body) })
+		err = v.reach(v.texting, func(ctx context.Context) error {
+			answer, err := v.Post(ctx, v.Phone.webhook(), "code_"+rand.Text(), body)
+			_ = json.Unmarshal(answer, &got) // Most answers are empty.
+			return err
+		})
+		return got, err
 	}
 	v.Mailbox.put(l)
-	return nil
+	return got, nil
 }
 
 // send sends a mail. What the server says about it is not passed on, because it may repeat the address.

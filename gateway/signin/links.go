@@ -2,6 +2,7 @@ package signin
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 
 	"kith/actors/entity"
@@ -38,8 +39,10 @@ func (v *visit) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) 
 	}
 	approves := v.approval(t.Proves.Id)
 	approves.Credential.Verifier = v.Caller.Device
-	approves.Id = ^approves.Id // Approving and signing in are each possible once.
+	approves.Id = ^approves.Id                  // Approving and signing in are each possible once.
+	network, _ := netip.ParsePrefix(t.Notes[1]) // An unknown one is on no map.
 	return &pb.ShowLinkResponse{
 		Challenge: v.tickets.close(v.ticket(pb.Ticket_APPROVAL, approves)), Device: t.Notes[0], Network: t.Notes[1], Nearby: t.Notes[1] == v.network(),
+		City: v.Maps.find(network.Addr()).city(),
 	}, nil
 }

@@ -51,3 +51,21 @@ func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
 	laptop.finish(req)
 	laptop.inside(ann, true)
 }
+
+func TestLinkedDevicesBringNoMoreGuesses(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.SetPasswordRequest{Password: password})
+	linked := func() *app {
+		a := w.app()
+		waits, link := a.shows()
+		ann.do(ann.reads(link))
+		a.finish(with(waits))
+		return a
+	}
+	first, guess := linked(), &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: "wrong"}}
+	for range 10 {
+		first.refused(guess, entity.Denied)
+	}
+	linked().refused(guess, entity.Exhausted)
+}

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import jsQR from 'jsqr';
 import { axe, barriers } from './access.test.mjs';
-import { mailServer, provider } from './outside.mjs';
+import { carrier, mailServer, provider } from './outside.mjs';
 import { Server } from './server.mjs';
 import { story } from './story.mjs';
 import { shared, until } from './world.mjs';
@@ -14,9 +14,9 @@ const address = 'ann@example.org';
 
 function withAccounts(claim, settings, tell) {
   story(claim, async () => {
-    const [mail, corp] = await Promise.all([mailServer(), provider()]);
+    const [mail, corp, sms] = await Promise.all([mailServer(), provider(), carrier()]);
     const server = await Server.start(...[
-      'accounts=kith', `sign_in.mail.server=127.0.0.1:${mail.port}`, 'sign_in.mail.from=Kith <codes@example.org>', ...settings,
+      'accounts=kith', `sign_in.mail.server=127.0.0.1:${mail.port}`, 'sign_in.mail.from=Kith <codes@example.org>', ...settings.map((s) => s.replace('CARRIER', sms.url)),
       ...[`issuer=${corp.issuer}`, 'title=Harbour ID', 'client_id=kith', 'client_secret=shared'].map((s) => `sign_in.providers.corp.${s}`),
     ].map((s) => `tenants.demo.${s}`));
     const [url, devices] = [`http://localhost:${server.port}`, []];
@@ -25,12 +25,12 @@ function withAccounts(claim, settings, tell) {
       return devices.at(-1).open(view);
     };
     try {
-      await tell({ server, device, openProvider: () => corp.serves(url) });
+      await tell({ server, sms, device, openProvider: () => corp.serves(url) });
       assert.deepEqual(devices.flatMap((d) => d.errors), []);
     } catch (cause) {
       throw new Error(`the devices show:\n${(await Promise.all(devices.map((d) => d.page.locator('body').ariaSnapshot().catch(String)))).join('\n\n')}`, { cause });
     } finally {
-      await Promise.all([...devices.map((d) => d.context.close()), mail.stop(), corp.stop()]);
+      await Promise.all([...devices.map((d) => d.context.close()), mail.stop(), corp.stop(), sms.stop()]);
       await server.stop();
     }
   });
@@ -79,6 +79,13 @@ class Device {
     await this.press('Sign out');
     await this.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
     await this.sees('Sign in, or begin');
+  }
+
+  async deletes(id) {
+    await this.press('Delete account');
+    await this.page.getByRole('dialog').getByRole('textbox').fill(id);
+    await this.press('Delete account');
+    await this.page.waitForURL(/#deleted/);
   }
 
   /** looksAt checks the screen with a text for barriers. */
@@ -239,5 +246,28 @@ withAccounts('an account is made, told and suspended by the back end of an app',
   await dan.goes('#/settings/security');
   await dan.sees('Users.Token · by “shop”');
   await server.call(key, 'Users.Suspend', { user_id: 'dan', reason: 'Too many returns' });
+  await dan.press('Get a copy');
   await dan.looksAt('Too many returns');
+  const [file] = await Promise.all([dan.page.waitForEvent('download'), dan.press('Download')]);
+  assert.equal((await readFile(await file.path())).toString('latin1', 0, 2), 'PK');
+  await dan.deletes('dan');
+});
+
+const calls = ['url=CARRIER', `secret=whsec_${'abcd'.repeat(8)}`, 'calls_from=+44208'].map((s) => `sign_in.phone.${s}`);
+
+withAccounts('an account begins with a call to a recycled number, and leaves no cookie behind', calls, async ({ sms, device }) => {
+  const ann = await device({ ...phone, serviceWorkers: 'block' });
+  await ann.enters({ 'Mail, phone, or username': '+44 7700 900123' });
+  await sms.next();
+  await ann.press('Call me instead');
+  await ann.looksAt('We are calling');
+  // This one answer is made up, because it takes a month. The tests of gateway/signin let the month pass.
+  await ann.context.route('**/SignIn.Finish', (route) => (route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } })));
+  await ann.enters({ 'Six digits': (await sms.next()).from.slice(-6) });
+  await ann.looksAt('Is this number new to you?');
+  await ann.press('Begin a new account');
+  await ann.namesHerself();
+  await ann.goes('#/settings/privacy');
+  await ann.deletes(await ann.page.evaluate(() => Object.keys(localStorage).find((key) => key.startsWith('kith-refresh')).split(' ')[1]));
+  assert.deepEqual(await ann.context.cookies(), []);
 });

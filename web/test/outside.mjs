@@ -1,9 +1,10 @@
-// The other servers that signing in needs, both unmodified.
+// The other servers that signing in needs. The mail server and the provider are real ones.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
+import { json } from 'node:stream/consumers';
 import Provider from 'oidc-provider';
 import { until } from './world.mjs';
 
@@ -33,6 +34,18 @@ export async function mailServer() {
       unread = '';
       return code;
     },
+  };
+}
+
+/** carrier is the webhook for SMS and calls. */
+export async function carrier() {
+  const [server, port] = await listening();
+  const unread = [];
+  server.on('request', async (request, reply) => { unread.push((await json(request)).data); reply.end(); });
+  return {
+    url: `http://127.0.0.1:${port}`,
+    stop: () => server.close().closeAllConnections(),
+    next: () => until(true, () => unread.length > 0).then(() => unread.shift()),
   };
 }
 

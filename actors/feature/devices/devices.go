@@ -108,7 +108,7 @@ func list(v *entity.View, _ *pb.ListDevicesRequest) (*pb.ListDevicesResponse, er
 	for key, d := range user.Devices.Scan(v, nil) {
 		resp.Devices = append(resp.Devices, &pb.DeviceItem{
 			DeviceId: key.Device, Model: d.Model, Os: d.Os, Sdk: d.Sdk, App: d.App,
-			AddedAt: d.AddedAt, ConnectedAt: d.ConnectedAt,
+			AddedAt: d.AddedAt, ConnectedAt: d.ConnectedAt, City: d.City,
 		})
 	}
 	return resp, nil

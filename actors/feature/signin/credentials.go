@@ -55,7 +55,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 	if err := cmp.Or(user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
 		return nil, err
 	}
-	if len(listed(tx)) == 0 {
+	if len(listed(tx)) == 0 && c.Way != pb.Credential_OTHER_DEVICE {
 		setConfirmed(tx) // They can go on to add more.
 	}
 	add(tx, c, req.Replaces)

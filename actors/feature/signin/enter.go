@@ -24,8 +24,12 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	if user.RequireSelf(v) != nil {
 		return &pb.LookAtLoginResponse{Exists: true}, nil
 	}
+	// A device that came by a link has no guesses of its own until it has proved something. Otherwise the
+	// thief of one device could link others to get more.
+	device, ok := known.Get(v, thisDevice(v))
+	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
-		Credentials: user.Credentials.Edit(v).Credentials, Known: known.Has(v, thisDevice(v)), Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
+		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
 	}, nil
 }
 
@@ -45,7 +49,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 {
-		return &pb.EnterResponse{IssuedAt: issue(tx, login)}, nil // The first reply was lost.
+		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City)}, nil // The first reply was lost.
 	}
 	account, _ := user.Accounts.Get(tx)
 	created := req.Create && account.GetCreatedAt() == 0
@@ -66,7 +70,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	}
 	meet(tx, req)
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
-	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id}), Created: created}, nil
+	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id}, req.City), Created: created}, nil
 }
 
 // missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
@@ -160,19 +164,19 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	if !within(tx, device.ConnectedAt, user.ConnectedEvery) { // It stays known for as long as it is used.
 		remember(tx, known.Edit(tx, thisDevice(tx)))
 	}
-	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request})}, nil
+	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
 }
 
 // issue stores the login of the caller's device, and returns the time at which its access token is
 // issued. That is after all of its tokens that are dead, also if it was signed out just now.
-func issue(tx *entity.Tx, login *pb.Login) int64 {
+func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
 	key, now := pb.DeviceKey(thisDevice(tx)), tx.Now().Unix()
 	device := user.Devices.Edit(tx, key)
 	dead, _ := user.SignedOut.Get(tx)
 	if last := user.DeadThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
 		now, device.IssuedAt = last+1, last+1
 	}
-	device.Login, device.ConnectedAt = login, tx.Now().Truncate(user.ConnectedEvery).UnixMilli()
+	device.Login, device.City, device.ConnectedAt = login, city, tx.Now().Truncate(user.ConnectedEvery).UnixMilli()
 	user.Devices.Put(tx, key, device)
 	return time.Unix(now, 0).UnixMilli()
 }

@@ -17,8 +17,6 @@ var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time
 const (
 	// confirmedFor is how long after a proof a device can change credentials.
 	confirmedFor = 10 * time.Minute
-	// manyTries wrong codes or passwords, and manyDevices new ones in an hour, make a sign-in unusual.
-	manyTries, manyDevices = 3, 2
 	// maxFormer bounds the known devices that are not signed in.
 	maxFormer = 16
 	// maxWaiting bounds those that are signed in and wait, so that they cannot push the others out.
@@ -68,7 +66,7 @@ func distrust(tx *entity.Tx) {
 // except with two factors.
 func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	way, device := req.First.Credential.Way, known.Edit(tx, thisDevice(tx))
-	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network}
+	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:
@@ -89,35 +87,12 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
-	device.Network = req.Network
+	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
 	if waits(tx, device) {
 		endWaiting(tx)
 	}
 	forgetFormer(tx)
 	remember(tx, device)
-}
-
-// doubts returns what is unusual about a sign-in on a new device.
-func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
-	usualNetwork, lately := false, 0
-	for _, d := range known.Scan(tx, nil) {
-		usualNetwork = usualNetwork || d.Network == req.Network && !waits(tx, d)
-		if within(tx, d.Unusual.GetAt(), time.Hour) {
-			lately++
-		}
-	}
-	for doubt, applies := range []bool{
-		pb.SecurityEntry_NEW_DEVICE:         true,
-		pb.SecurityEntry_NEW_NETWORK:        !usualNetwork,
-		pb.SecurityEntry_AFTER_WRONG_TRIES:  req.First.WrongTries+req.Second.GetWrongTries() >= manyTries,
-		pb.SecurityEntry_AFTER_LONG_ABSENCE: dormant(tx),
-		pb.SecurityEntry_MANY_AT_ONCE:       lately >= manyDevices,
-	} {
-		if applies {
-			all = append(all, pb.SecurityEntry_Doubt(doubt))
-		}
-	}
-	return all
 }
 
 // endWaiting makes room for one more device that waits.

@@ -42,10 +42,10 @@ async function askName() {
 
 async function approve(link: string) {
   location.replace(toSettings('devices'));
-  const { challenge, device, network, nearby } = await knock('Credentials.ShowLink', { link });
+  const { challenge, device, network, city, nearby } = await knock('Credentials.ShowLink', { link });
   const yes = () => add({ proof: { challenge } });
   inSheet({
-    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}`,
+    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}`,
     main: [say.signItIn, () => (renews() ? yes() : confirmed(yes))], others: [[t.cancel, closeSheet]],
   });
 }
@@ -57,7 +57,7 @@ function warn({ device_id, entry = {} }: UnusualSignIn) {
     inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet]] });
   };
   inSheet({
-    title: say.wasItYou, says: `${say.wasItYouSays}\n\n${[entry.detail, entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
+    title: say.wasItYou, says: `${say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
     main: [say.notMe, end, 'bad'], others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
   });
 }

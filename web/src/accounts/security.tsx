@@ -65,6 +65,6 @@ function Log() {
 
 function Entry({ entry: e }: { entry: SecurityEntry }) {
   const doubts = e.doubts?.map((d) => say.doubts[d as keyof typeof say.doubts]) ?? [];
-  const details = [say.ways[e.way as Way], e.detail, e.network, ...doubts, e.server_key && say.byKey(e.server_key)];
+  const details = [say.ways[e.way as Way], e.detail, e.city, e.network, ...doubts, e.server_key && say.byKey(e.server_key)];
   return <li><Name name={say.happened[e.what as keyof typeof say.happened]} hint={details.filter(Boolean).join(' · ')} /><time class="small soft" title={moment(e.at!)}>{brief(e.at!)}</time></li>;
 }

@@ -48,13 +48,19 @@ export function take(tokens: Tokens): Session {
 }
 
 /** renew gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
-export function renew(): Promise<string> {
+export function renew(who = session()): Promise<string> {
   const ask = async () => {
-    const who = session();
     const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id: shelf[next(who)] ?? random() });
     return take(tokens!).token;
   };
-  return navigator.locks?.request(next(), ask) ?? ask();
+  return navigator.locks?.request(next(who), ask) ?? ask();
+}
+
+/** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
+export async function dropCookie() {
+  const mine = next();
+  if (renews()) await renew().catch(() => {});
+  delete shelf[mine];
 }
 
 /** A device that cannot reach the server for so long is signed out without it. */
@@ -64,7 +70,7 @@ const patience = 2000;
 export async function leave() {
   const [mine, cookie] = [next(), renews()];
   const told = knock('Devices.SignOut', { device_id: session()?.device })
-    .then(async () => cookie && renew().catch(() => {})) // The refusal deletes the cookie.
+    .then(dropCookie)
     .then(() => true, (no: Refused) => no.code === 'unauthorized');
   if (!await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]) && cookie) delete shelf[secret];
   delete shelf[mine];

@@ -1200,6 +1200,8 @@ export interface DeviceItem {
   added_at?: number;
   /** Unix milliseconds, rounded down to the hour. */
   connected_at?: number;
+  /** Where it has signed in, if the server knows. */
+  city?: string;
 }
 
 export interface SignOutDeviceRequest {
@@ -3293,7 +3295,13 @@ export type SecurityEntryDoubt =
   | 'NEW_NETWORK'
   | 'AFTER_WRONG_TRIES'
   | 'AFTER_LONG_ABSENCE'
-  | 'MANY_AT_ONCE';
+  | 'MANY_AT_ONCE'
+  /** No plane would have got there since an earlier sign-in. */
+  | 'IMPOSSIBLE_TRAVEL'
+  /** The address belongs to rented servers, a VPN or Tor. */
+  | 'DATA_CENTRE'
+  /** The carrier says that the number has lately moved to another card. */
+  | 'NEW_SIM_CARD';
 
 /**
  * A SecurityEntry is a line in the log that people read to see whether somebody else uses their
@@ -3310,6 +3318,8 @@ export interface SecurityEntry {
   doubts?: SecurityEntryDoubt[];
   /** The name of the key that has done it, if one has. */
   server_key?: string;
+  /** Where the network is, if the server knows: "Leeds, GB". */
+  city?: string;
 }
 
 /** An Installation is the app that signs in. */
@@ -3582,6 +3592,8 @@ export interface ShowLinkResponse {
   network?: string;
   /** It is in the same network as the caller. */
   nearby?: boolean;
+  /** Where its network is, if the server knows. */
+  city?: string;
 }
 
 export interface RecognizeDeviceRequest {

@@ -3,9 +3,10 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { ExportTimes } from '../api/types.gen.ts';
+import type { ExportedResponse, ExportTimes } from '../api/types.gen.ts';
+import { knock } from '../api/door.ts';
 import { open } from '../api/link.ts';
-import { session } from '../api/session.ts';
+import { random, session } from '../api/session.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
 import { copy } from '../profiles/copy.ts';
@@ -53,21 +54,34 @@ async function download(arrived: (size: number) => void) {
 const longest = 2 ** 31 - 1;
 
 /** Copy is a card with what can be done next. */
-export function Copy() {
+export const Copy = () => (
+  <Card now={copy.value} online={open.value} refresh={copy.refresh} does={(method) => void copy.does(method, {}).then(copy.refresh, () => {})} fails={(why) => { refusal.value = why; }} />
+);
+
+/** CopyByDoor is the same for people who may not open a socket. Their rights do not depend on that. */
+export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
+  const now = useSignal<ExportedResponse | undefined>(undefined);
+  const failed = (no: Error) => fails(no.message || t.notLoadedWhy);
+  const refresh = () => void knock('Accounts.Exported', {}).then((reply) => { now.value = reply; }, failed);
+  useEffect(refresh, []);
+  return now.value && <Card now={now.value} online refresh={refresh} does={(method) => void knock(method, { request_id: random() }).then(refresh, failed)} fails={fails} />;
+}
+
+interface Props { now: ExportedResponse; online: boolean; refresh(): void; does(method: 'Accounts.Export' | 'Accounts.StopExport'): void; fails(why: string): void }
+
+function Card({ now: { times, again_at: again }, online, refresh, does, fails }: Props) {
   const arrived = useSignal(-1);
-  const { times, again_at: again } = copy.value;
   const ready = times && times.from! <= Date.now();
   const wait = times && !ready ? times.from! - Date.now() : 0;
   useEffect(() => {
     if (!wait) return;
-    const timer = setTimeout(copy.refresh, Math.min(wait + 500, longest));
+    const timer = setTimeout(refresh, Math.min(wait + 500, longest));
     return () => clearTimeout(timer);
   }, [times?.from, ready]);
   const save = () => {
     arrived.value = 0;
-    download((size) => { arrived.value = size; }).catch((e: Error) => { refusal.value = e.message || say.copyBroken; }).finally(() => { arrived.value = -1; });
+    download((size) => { arrived.value = size; }).catch((e: Error) => fails(e.message || say.copyBroken)).finally(() => { arrived.value = -1; });
   };
-  const ask = () => void copy.does('Accounts.Export', {}).then(copy.refresh, () => {});
   return (
     <section class="card data" aria-label={say.yourData}>
       <h2>{say.yourData}</h2>
@@ -75,9 +89,9 @@ export function Copy() {
         {arrived.value >= 0 ? say.copyArrives(bytes(arrived.value)) : ready ? say.copyReady(moment(times.until!)) : times ? say.copyWaits(moment(times.from!)) : again ? say.copyAgain(moment(again)) : say.yourDataSays}
       </p>
       <div>
-        {ready ? <button class="button little main" disabled={!open.value || arrived.value >= 0} onClick={save}><Icon name="take" small />{say.download}</button>
-          : !times && <button class="button little" disabled={!open.value || Boolean(again)} onClick={ask}><Icon name="take" small />{say.getCopy}</button>}
-        {times && arrived.value < 0 && <button class="button little" onClick={() => void stop().catch(() => {})}>{say.stopCopy}</button>}
+        {ready ? <button class="button little main" disabled={!online || arrived.value >= 0} onClick={save}><Icon name="take" small />{say.download}</button>
+          : !times && <button class="button little" disabled={!online || Boolean(again)} onClick={() => does('Accounts.Export')}><Icon name="take" small />{say.getCopy}</button>}
+        {times && arrived.value < 0 && <button class="button little" onClick={() => does('Accounts.StopExport')}>{say.stopCopy}</button>}
         <button class="button little bad" onClick={() => void import('../accounts/changes.ts').then((m) => m.confirmed(() => openSheet(Leaving)))}>{say.deleteAccount}</button>
       </div>
     </section>

@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { dropCookie, knock } from '../api/door.ts';
 import { call, hangUp, open, type Refused } from '../api/link.ts';
 import { forget } from '../api/session.ts';
 import type { DeletionResponse } from '../api/types.gen.ts';
@@ -16,25 +17,29 @@ import { say } from './words.ts';
 /** leave removes the person from this device, too. The quiet page that follows has nothing of them. */
 async function leave() {
   hangUp();
+  await dropCookie();
   forget();
   await erase();
   location.replace(location.pathname + deleted);
   location.reload();
 }
 
+/** A suspended person has no socket. Others use it, so that the reply comes before the server closes it. */
+const ask = () => (open.value ? call : knock);
+
 export function Leaving() {
   const means = useSignal<DeletionResponse | undefined>(undefined);
   const typed = useSignal('');
   const refused = useSignal('');
   const busy = useSignal(false);
-  useEffect(() => { call('Accounts.Deletion', {}).then((m) => { means.value = m; }, (no: Refused) => { refused.value = no.message; }); }, []);
+  useEffect(() => { ask()('Accounts.Deletion', {}).then((m) => { means.value = m; }, (no: Refused) => { refused.value = no.message || t.notLoadedWhy; }); }, []);
   const { messages, seconds = 0 } = means.value ?? {};
   const go = (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    call('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
+    ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a delay, the server says next what the person can do.
-      .catch((no: Refused) => { refused.value = no.message; busy.value = false; });
+      .catch((no: Refused) => { refused.value = no.message || t.notLoadedWhy; busy.value = false; });
   };
   return (
     <Sheet title={say.deleteAccount}>
@@ -49,7 +54,7 @@ export function Leaving() {
         <p class="small wrong" role="alert">{refused.value}</p>
         <footer class="ends">
           <button type="button" class="button" onClick={closeSheet}>{t.cancel}</button>
-          <button class="button bad" disabled={!means.value || !open.value || busy.value || typed.value.trim() !== me.value}>{say.deleteAccount}</button>
+          <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>{say.deleteAccount}</button>
         </footer>
       </form>
     </Sheet>

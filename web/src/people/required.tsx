@@ -8,6 +8,7 @@ import { random } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { signOut } from '../profiles/storage.tsx';
 import { language, moment, t } from '../text/all.ts';
+import { CopyByDoor } from './copied.tsx';
 import { Accept } from './terms.tsx';
 import { say } from './words.ts';
 
@@ -43,7 +44,7 @@ export function Required() {
   const step = now.value;
   return (
     <>
-      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p></>}
+      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p><CopyByDoor fails={(why) => { refused.value = why; }} /></>}
       {step?.is === 'KEEP_ACCOUNT' && <>
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>

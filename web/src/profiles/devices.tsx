@@ -64,7 +64,7 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
       <Icon name={/Android|iPhone|iOS/.test(d.os ?? '') ? 'phone' : 'laptop'} />
       <span class="grow">
         <b class="cut" dir="auto">{nameOf(d)}</b><br />
-        <span class="small soft">{d.app && `${d.app} · `}{at && <time title={moment(at)}>{t.connected(brief(at))}</time>}</span>
+        <span class="small soft">{[d.app, d.city].map((part) => part && `${part} · `)}{at && <time title={moment(at)}>{t.connected(brief(at))}</time>}</span>
       </span>
       <button class="button little" onClick={out}>{t.signOut}<span class="sr"> {nameOf(d)}</span></button>
     </li>

@@ -118,6 +118,9 @@ export const en = {
   doubts: {
     NEW_DEVICE: 'new device',
     NEW_NETWORK: 'new network',
+    IMPOSSIBLE_TRAVEL: 'too far from the last sign-in',
+    DATA_CENTRE: 'from a data centre or a VPN',
+    NEW_SIM_CARD: 'new SIM card',
     AFTER_WRONG_TRIES: 'after wrong tries',
     AFTER_LONG_ABSENCE: 'after a long time',
     MANY_AT_ONCE: 'one of several',

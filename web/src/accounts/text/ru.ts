@@ -120,6 +120,9 @@ export const ru: Words = {
   doubts: {
     NEW_DEVICE: 'новое устройство',
     NEW_NETWORK: 'новая сеть',
+    IMPOSSIBLE_TRAVEL: 'слишком далеко от прошлого входа',
+    DATA_CENTRE: 'из дата-центра или через VPN',
+    NEW_SIM_CARD: 'новая SIM-карта',
     AFTER_WRONG_TRIES: 'после неверных попыток',
     AFTER_LONG_ABSENCE: 'после долгого перерыва',
     MANY_AT_ONCE: 'один из нескольких подряд',

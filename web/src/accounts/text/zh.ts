@@ -120,6 +120,9 @@ export const zh: Words = {
   doubts: {
     NEW_DEVICE: '新设备',
     NEW_NETWORK: '新网络',
+    IMPOSSIBLE_TRAVEL: '距上次登录地点过远',
+    DATA_CENTRE: '来自数据中心或 VPN',
+    NEW_SIM_CARD: '新的 SIM 卡',
     AFTER_WRONG_TRIES: '多次输错之后',
     AFTER_LONG_ABSENCE: '长时间未使用之后',
     MANY_AT_ONCE: '短时间内多次',

@@ -1,0 +1,59 @@
+package signin
+
+import (
+	"math"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// manyTries wrong codes or passwords, and manyDevices new ones in an hour, make a sign-in unusual.
+	manyTries, manyDevices = 3, 2
+	// fastestKmPerHour is the speed of a plane.
+	fastestKmPerHour = 1000
+	earthRadiusKm    = 6371
+)
+
+// doubts returns what is unusual about a sign-in on a new device.
+func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
+	usualNetwork, tooFar, lately := false, false, 0
+	for _, d := range known.Scan(tx, nil) {
+		if !waits(tx, d) {
+			usualNetwork = usualNetwork || d.Network == req.Network
+			tooFar = tooFar || within(tx, d.SeenAt, journey(d.Region, req.Region))
+		}
+		if within(tx, d.Unusual.GetAt(), time.Hour) {
+			lately++
+		}
+	}
+	for doubt, applies := range []bool{
+		pb.SecurityEntry_NEW_DEVICE:         true,
+		pb.SecurityEntry_NEW_NETWORK:        !usualNetwork,
+		pb.SecurityEntry_AFTER_WRONG_TRIES:  req.First.WrongTries+req.Second.GetWrongTries() >= manyTries,
+		pb.SecurityEntry_AFTER_LONG_ABSENCE: dormant(tx),
+		pb.SecurityEntry_MANY_AT_ONCE:       lately >= manyDevices,
+		pb.SecurityEntry_IMPOSSIBLE_TRAVEL:  tooFar,
+		pb.SecurityEntry_DATA_CENTRE:        req.DataCentre,
+		pb.SecurityEntry_NEW_SIM_CARD:       req.First.NewSimCard,
+	} {
+		if applies {
+			all = append(all, pb.SecurityEntry_Doubt(doubt))
+		}
+	}
+	return all
+}
+
+// journey returns the shortest time from one region to another; 0 if one is unknown.
+func journey(from, to *pb.Region) time.Duration {
+	if from == nil || to == nil {
+		return 0
+	}
+	const degree = math.Pi / 180
+	sinFrom, cosFrom := math.Sincos(float64(from.Latitude) * degree)
+	sinTo, cosTo := math.Sincos(float64(to.Latitude) * degree)
+	cos := sinFrom*sinTo + cosFrom*cosTo*math.Cos(float64(to.Longitude-from.Longitude)*degree)
+	km := earthRadiusKm*math.Acos(max(-1, min(1, cos))) - float64(from.RadiusKm) - float64(to.RadiusKm)
+	return time.Duration(max(0, km)) * time.Hour / fastestKmPerHour
+}

@@ -1,0 +1,72 @@
+package signin
+
+import (
+	"fmt"
+	"math"
+	"net/netip"
+	"os"
+	"strings"
+
+	"github.com/oschwald/maxminddb-golang/v2"
+
+	"kith/actors/pb"
+)
+
+// roundedKm is how far a point moves at most when it is rounded to whole degrees.
+const roundedKm = 80
+
+// NetworkMaps say where networks are, and of which kind. No other server is asked.
+type NetworkMaps []*maxminddb.Reader
+
+// ReadNetworkMaps reads files in the format MaxMind DB. They are copied into memory: a mapped file would
+// end the process if an update overwrote it.
+func ReadNetworkMaps(paths []string) (all NetworkMaps, err error) {
+	for _, path := range paths {
+		file, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		m, err := maxminddb.OpenBytes(file)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+// A network is what the maps know about an address. The fields are those of MaxMind and DB-IP.
+type network struct {
+	City struct {
+		Names map[string]string `maxminddb:"names"`
+	} `maxminddb:"city"`
+	Country struct {
+		Code string `maxminddb:"iso_code"`
+	} `maxminddb:"country"`
+	Location *struct {
+		Latitude  float64 `maxminddb:"latitude"`
+		Longitude float64 `maxminddb:"longitude"`
+		RadiusKm  uint32  `maxminddb:"accuracy_radius"`
+	} `maxminddb:"location"`
+	ASN       uint32 `maxminddb:"autonomous_system_number"`
+	Anonymous bool   `maxminddb:"is_anonymous"`
+}
+
+func (all NetworkMaps) find(address netip.Addr) (n network) {
+	for _, m := range all {
+		_ = m.Lookup(address.Unmap()).Decode(&n) // What one map cannot say stays unknown; people still sign in.
+	}
+	return n
+}
+
+func (n network) city() string {
+	return strings.Trim(fmt.Sprintf("%.40s, %.2s", n.City.Names["en"], n.Country.Code), ", ")
+}
+
+func (n network) region() *pb.Region {
+	at := n.Location
+	if at == nil {
+		return nil
+	}
+	return &pb.Region{Latitude: int32(math.Round(at.Latitude)), Longitude: int32(math.Round(at.Longitude)), RadiusKm: at.RadiusKm + roundedKm}
+}

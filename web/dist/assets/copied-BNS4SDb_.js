@@ -1,1 +1,0 @@
-export{n as askedElsewhere,r as takenByOperator}from"./copied-C2DYRbW-.js";

@@ -1,1 +1,0 @@
-export{i as renew,a as renews}from"./door-DVpgJflh.js";
