@@ -53,6 +53,7 @@ bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
 	$(GO) test ./bench -run '^$$' -bench 'Login|People|May' -benchtime 200x
 	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
+	$(GO) test ./cmd/cli -run '^$$' -bench Crowd -benchtime 20x
 	@scripts/build
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo

@@ -53,6 +53,8 @@ var imports = map[string]string{
 	"gateway/httpapi":          "actors/entity actors/pb gateway/wire gateway/auth gateway/limit",
 	"gateway/outbound":         "actors/entity actors/pb gateway/wire",
 	"gateway/signin":           "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
+	"gateway/monitor":          "actors/entity gateway/keyfile",
+	"gateway/console":          "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/outbound gateway/signin",
 	"gateway/client":           "actors/entity actors/pb gateway/wire",
 	"gateway/certs":            "gateway/keyfile",
 	"gateway/keyfile":          "",

@@ -74,7 +74,7 @@ func data(policy *entity.Policy) []datum {
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		t, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
 		if t != nil && (t.Export != "" || t.Erase == pb.Erase_DELETE) {
-			all[datum{lifeOf(t, policy), TitleOf(t.Export), t.Purpose}] = true
+			all[datum{LifeOf(t, policy), TitleOf(t.Export), t.Purpose}] = true
 		}
 		return true
 	})
@@ -92,7 +92,8 @@ func rank(life string) int {
 	return len(headings)
 }
 
-func lifeOf(t *pb.Table, policy *entity.Policy) string {
+// LifeOf says for how long the rows of a table are kept, in the words that people read.
+func LifeOf(t *pb.Table, policy *entity.Policy) string {
 	const day = 24 * time.Hour
 	kept := time.Duration(0)
 	if t.Keep != "" {

@@ -124,10 +124,11 @@ var readings = []reading{
 }
 
 var (
-	fsyncDesc = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of fsyncs of the log.", nil, nil)
-	freeDesc  = prometheus.NewDesc("kith_storage_free_bytes", "Free space of the disk.", nil, nil)
-	badDesc   = prometheus.NewDesc("kith_storage_damaged_files", "Files that are known to be damaged.", nil, nil)
-	lowDesc   = prometheus.NewDesc("kith_storage_low", "1 while less disk space is free than the configured minimum.", nil, nil)
+	fsyncDesc   = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of fsyncs of the log.", nil, nil)
+	runningDesc = prometheus.NewDesc("kith_storage_commit_running_seconds", "For how long the current commit has been running; 0: none is.", nil, nil)
+	freeDesc    = prometheus.NewDesc("kith_storage_free_bytes", "Free space of the disk.", nil, nil)
+	badDesc     = prometheus.NewDesc("kith_storage_damaged_files", "Files that are known to be damaged.", nil, nil)
+	lowDesc     = prometheus.NewDesc("kith_storage_low", "1 while less disk space is free than the configured minimum.", nil, nil)
 )
 
 // Collector returns the store's metrics. Their names begin with kith_storage_.
@@ -144,6 +145,7 @@ func (c collector) Describe(to chan<- *prometheus.Desc) {
 		to <- r.desc
 	}
 	to <- fsyncDesc
+	to <- runningDesc
 	to <- freeDesc
 	to <- lowDesc
 	to <- badDesc
@@ -164,6 +166,11 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	}
 	to <- fsyncs(m.LogWriter.FsyncLatency)
 	to <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(c.d.freeBytes.Load()))
+	running := time.Duration(0)
+	if began := c.d.commitBegan.Load(); began != 0 {
+		running = time.Since(c.d.born) - time.Duration(began)
+	}
+	to <- prometheus.MustNewConstMetric(runningDesc, prometheus.GaugeValue, running.Seconds())
 	low := 0.0
 	if c.d.Low() {
 		low = 1

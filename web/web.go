@@ -7,12 +7,17 @@ import (
 	"io/fs"
 )
 
-//go:embed dist
+//go:embed dist console/dist
 var dist embed.FS
 
 // Files returns the built files by their paths on the server; index.html is the page.
-func Files() fs.FS {
-	files, err := fs.Sub(dist, "dist")
+func Files() fs.FS { return folder("dist") }
+
+// Console returns those of the page for operators.
+func Console() fs.FS { return folder("console/dist") }
+
+func folder(name string) fs.FS {
+	files, err := fs.Sub(dist, name)
 	if err != nil {
 		panic(err) // Not possible: the folder is embedded.
 	}

@@ -8,12 +8,13 @@ import (
 	"kith/actors/pb"
 )
 
-// An Inspection says that an operator has watched the messages of a tenant.
+// An Inspection says that an operator has looked at data about people.
 type Inspection struct {
 	At       time.Time
 	Operator string // their account on the server's machine
 	Tenant   string // empty: all tenants
 	Reason   string // in their words
+	About    string // a Ref, if it was only one entity; never a user id, because inspections outlive an erasure
 }
 
 var inspections = TableBy[pb.InspectionKey]()
@@ -27,14 +28,14 @@ func ReadInspections(rows Reader, yield func(number uint64, i Inspection) bool) 
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false
 		}
-		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), Inspection{time.UnixMilli(row.At), row.Operator, row.Tenant, row.Reason})
+		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), Inspection{time.UnixMilli(row.At), row.Operator, row.Tenant, row.Reason, row.About})
 	})
 	return errors.Join(err, bad)
 }
 
 // Row returns the write that stores an inspection.
 func (i Inspection) Row(number uint64) Write {
-	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason}).MarshalVT()
+	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason, About: i.About}).MarshalVT()
 	if err != nil {
 		panic(fault{err})
 	}

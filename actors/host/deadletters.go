@@ -27,3 +27,36 @@ func (c *Core) DeadLetters(limit int) (first []entity.Parked, all int, err error
 	}
 	return first, all, nil
 }
+
+// CountDeadLetters counts the dead letters, up to a limit. Unlike DeadLetters it reads nothing else.
+func (c *Core) CountDeadLetters(most int) (n int, err error) {
+	view := c.Storage.Snapshot()
+	defer c.giveBack(view)
+	for shard := uint16(0); shard < entity.Shards && n < most && err == nil; shard++ {
+		err = entity.ReadParked(view, shard, func(entity.Parked) bool {
+			n++
+			return n < most
+		})
+	}
+	return n, err
+}
+
+// Owed returns the first event of each entity that a follower still has to handle for a tenant. With
+// hurry they are tried now, instead of after their delays.
+func (c *Core) Owed(follower string, tenant entity.Tenant, hurry bool) (first []entity.Entry) {
+	to, o := c.Registry.Follower(follower).To(tenant), &c.outbox
+	var retries []func()
+	o.mu.Lock()
+	for of, q := range o.pairs {
+		if t, waits := q.tells[0], q.waits; of.to == to {
+			if first = append(first, entity.Entry{Ref: t.From, Seq: t.Number}); hurry {
+				retries = append(retries, func() { o.retry(q, t, waits) })
+			}
+		}
+	}
+	o.mu.Unlock()
+	for _, retry := range retries {
+		retry()
+	}
+	return first
+}

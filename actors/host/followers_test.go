@@ -171,6 +171,28 @@ func TestAnEventThatFailsIsTriedAgainBeforeTheNextAndTheOthersGoOn(t *testing.T)
 	n.wantRows("in the end", 0, 0, 0)
 }
 
+func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
+	n, o := newOffice(t)
+	n.submit("a", 1, Say("milk"))
+	n.settle()
+	o.finish(errBusy)
+	n.settle()
+	tenant, _ := n.Tenant("acme")
+	name := n.followers.all[0].Name
+	if mine, others := n.Owed(name, tenant, false), n.Owed(name, tenant+1, true); len(mine) != 1 || len(others) != 0 {
+		t.Errorf("owed: %v, and to another tenant %v", mine, others)
+	}
+	o.want(t, "before")
+	for range 2 {
+		n.Owed(name, tenant, true)
+		n.settle()
+		o.want(t, "hurried", "1/1")
+	}
+	n.pass(time.Second)
+	n.settle()
+	o.want(t, "after its delay", "1/1")
+}
+
 func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {
 	n, o := newOffice(t)
 	giveUp := TaskGiveUp.Of(n.config.Tenants["acme"])

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 )
@@ -290,3 +291,14 @@ func (w *workers) Schedule(turn func()) {
 
 // Throughput is how many messages of one actor are handled in a row.
 func (w *workers) Throughput() int { return turnsPerWorker }
+
+// Await submits a call, and waits for its reply.
+func (h *Host) Await(call *entity.Call) (proto.Message, error) {
+	answer := make(chan entity.Result, 1)
+	h.Submit(call, func(r entity.Result) { answer <- r })
+	r := <-answer
+	if r.Err != nil {
+		return nil, r.Err
+	}
+	return r.Reply, nil
+}

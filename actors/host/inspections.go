@@ -10,7 +10,7 @@ import (
 // inspectPatience is how long Inspect waits for its commit. 10 s: the slowest disks need less.
 const inspectPatience = 10 * time.Second
 
-// Inspect records that an operator is going to read messages. It returns when that is durable.
+// Inspect records that an operator is going to look at data about people. It returns when that is durable.
 func (c *Core) Inspect(i entity.Inspection) error {
 	c.inspecting.Lock()
 	defer c.inspecting.Unlock()
@@ -30,7 +30,7 @@ func (c *Core) Inspect(i entity.Inspection) error {
 	case <-durable:
 		return nil
 	case <-time.After(inspectPatience):
-		return errors.New("it could not be recorded in time that you read messages; try again")
+		return errors.New("it could not be recorded in time that you look at this; try again")
 	}
 }
 

@@ -280,17 +280,21 @@ func (o *outbox) again(t *entity.Tell) {
 	}
 	q.waiting = true
 	q.waits++
-	o.core.Scheduler.After(wait, func() {
-		o.mu.Lock()
-		first := o.pairs[pairOf(t)] == q && q.tells[0].Number == t.Number
-		if first {
-			q.waiting = false
-		}
-		o.mu.Unlock()
-		if first {
-			o.deliver(t)
-		}
-	})
+	waits := q.waits
+	o.core.Scheduler.After(wait, func() { o.retry(q, t, waits) })
+}
+
+// retry ends a wait of a tell, unless that has ended already.
+func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
+	o.mu.Lock()
+	due := o.pairs[pairOf(t)] == q && q.tells[0].Number == t.Number && q.waiting && q.waits == waits
+	if due {
+		q.waiting = false
+	}
+	o.mu.Unlock()
+	if due {
+		o.deliver(t)
+	}
 }
 
 func (o *outbox) park(t *entity.Tell, reason string) {

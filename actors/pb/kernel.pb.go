@@ -1089,6 +1089,7 @@ type Inspection struct {
 	Operator      string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"` // Their account on the server's machine.
 	Tenant        string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // In their words.
+	About         string                 `protobuf:"bytes,5,opt,name=about,proto3" json:"about,omitempty"`   // The address of the user or the conversation, if it was only one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,6 +1148,13 @@ func (x *Inspection) GetTenant() string {
 func (x *Inspection) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *Inspection) GetAbout() string {
+	if x != nil {
+		return x.About
 	}
 	return ""
 }
@@ -1288,13 +1296,14 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x05kinds\x18\x02 \x03(\rR\x05kinds\x12\x1a\n" +
 	"\bentities\x18\x03 \x03(\x06R\bentities\x12\x12\n" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
-	"\x05types\x18\x05 \x03(\rR\x05types:L\x9a\xb5\x18H\b\x0f\x1a3to tell other parts of the server what has happened0\x03@\x01J\x01\x06R\x06commitX\x01\"\xae\x01\n" +
+	"\x05types\x18\x05 \x03(\rR\x05types:L\x9a\xb5\x18H\b\x0f\x1a3to tell other parts of the server what has happened0\x03@\x01J\x01\x06R\x06commitX\x01\"\xc5\x01\n" +
 	"\n" +
 	"Inspection\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason:D\x9a\xb5\x18@\b\x1a\x1a3to show which operators have read people's messages0\x03@\x01J\x01\x06X\x01\"e\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"e\n" +
 	"\bTenanted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
 	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x10Z\x0ekith/actors/pbb\x06proto3"

@@ -17,6 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
+	"kith/gateway/monitor"
 )
 
 // AdminFlags select the server for the operator's commands.
@@ -49,18 +50,9 @@ func (f *AdminFlags) ask(ctx context.Context, verb, path string, body, answer an
 
 // send sends a request to the internal listener, and returns the response if it is no refusal.
 func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*http.Response, error) {
-	address := strings.TrimSuffix(strings.TrimPrefix(f.Addr, "http://"), "/")
-	if address == "" {
-		config, err := Load(ConfigFlags{File: f.File, Set: f.Set}, os.Environ())
-		if err != nil {
-			return nil, err
-		}
-		address = config.Listen.Internal
-	}
-	if host, port, err := net.SplitHostPort(address); err == nil {
-		if ip := net.ParseIP(host); host == "" || host == "localhost" || ip.IsUnspecified() {
-			address = net.JoinHostPort("127.0.0.1", port) // It listens on all addresses of this machine.
-		}
+	address, err := f.address()
+	if err != nil {
+		return nil, err
 	}
 	text, err := json.Marshal(body)
 	if err != nil {
@@ -85,6 +77,24 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	return nil, refusal(client.Problem(resp, text))
 }
 
+// address returns the internal address of the server.
+func (f *AdminFlags) address() (string, error) {
+	address := strings.TrimSuffix(strings.TrimPrefix(f.Addr, "http://"), "/")
+	if address == "" {
+		config, err := Load(ConfigFlags{File: f.File, Set: f.Set}, os.Environ())
+		if err != nil {
+			return "", err
+		}
+		address = config.Listen.Internal
+	}
+	if host, port, err := net.SplitHostPort(address); err == nil {
+		if ip := net.ParseIP(host); host == "" || host == "localhost" || ip.IsUnspecified() {
+			address = net.JoinHostPort("127.0.0.1", port) // It listens on all addresses of this machine.
+		}
+	}
+	return address, nil
+}
+
 // operator implements httpapi.Admin.
 type operator struct{ *node }
 
@@ -94,11 +104,7 @@ func (o operator) Backup(name string) (string, error) {
 		return "", entity.Errorf(entity.Conflict, "another backup is not finished yet")
 	}
 	defer o.backingUp.Unlock()
-	folder, err := o.config.backupDir()
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Clean(name)
+	folder, dir := o.backups, filepath.Clean(name)
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(folder, dir)
 	}
@@ -115,6 +121,7 @@ func (o operator) Backup(name string) (string, error) {
 	if err := errors.Join(o.erased.create(), o.db.Checkpoint(dir)); err != nil {
 		return "", err
 	}
+	o.console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
 	o.log.Info("backed up", "dir", dir, "took", time.Since(began))
 	return dir, nil
 }

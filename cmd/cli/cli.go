@@ -36,6 +36,8 @@ type commandLine struct {
 	Feed  FeedCmd  `cmd:"" help:"Replay a chat log as one group, and compare the history with the file."`
 	Load  LoadCmd  `cmd:"" help:"Measure a server, and prove that no message was lost."`
 
+	Console     ConsoleCmd     `cmd:"" help:"Print a link that opens the console of a running server in a browser."`
+	Top         TopCmd         `cmd:"" help:"Watch a running server in the terminal."`
 	Examples    ExamplesCmd    `cmd:"" help:"Show how programs talk to a running server: curl and JavaScript."`
 	Call        CallCmd        `cmd:"" help:"Call a method of a running server, or list the methods."`
 	Tail        TailCmd        `cmd:"" help:"Print the events of a conversation, or of all, as they happen."`
@@ -47,7 +49,7 @@ type commandLine struct {
 	Restore     RestoreCmd     `cmd:"" help:"Create a data folder from a backup."`
 	Erase       EraseCmd       `cmd:"" help:"Delete a user and everything that the server stores about them."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`
-	Inspections InspectionsCmd `cmd:"" help:"List which operators have read people's messages, and why."`
+	Inspections InspectionsCmd `cmd:"" help:"List which operators have looked at people's data, and why."`
 	Clock       ClockCmd       `cmd:"" help:"Show the time that a running server uses, and confirm the machine's clock."`
 	Mark        MarkCmd        `cmd:"" help:"Mark a person as verified, staff, scam or fake on a running server."`
 	Completion  CompletionCmd  `cmd:"" help:"Print a script that completes commands in a shell."`

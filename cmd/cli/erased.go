@@ -242,11 +242,5 @@ func (n *node) call(who entity.Caller, method string, req entity.Message) (proto
 }
 
 func (n *node) callOn(to entity.Ref, who entity.Caller, method string, req entity.Message) (proto.Message, error) {
-	answer := make(chan entity.Result, 1)
-	n.host.Submit(&entity.Call{Method: n.host.Registry.ByName(method), To: to, Caller: who, Req: req}, func(r entity.Result) { answer <- r })
-	r := <-answer
-	if r.Err != nil {
-		return nil, r.Err
-	}
-	return r.Reply, nil
+	return n.host.Await(&entity.Call{Method: n.host.Registry.ByName(method), To: to, Caller: who, Req: req})
 }

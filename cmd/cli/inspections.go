@@ -10,7 +10,7 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// InspectionsCmd lists when operators have read messages.
+// InspectionsCmd lists when operators have looked at data about people.
 type InspectionsCmd struct {
 	AdminFlags
 
@@ -21,7 +21,7 @@ type InspectionsCmd struct {
 func (InspectionsCmd) Help() string {
 	return "Examples:\n\n  kith inspections\n  kith inspections --json | jq '.inspections[].reason'\n\n" +
 		"Each time that somebody starts kith tail --all --content, the server stores who it was, when and why, before it shows a message. " +
-		"Nothing deletes these records."
+		"It also records each look at people in the console, and what is done to them there. Nothing deletes these records."
 }
 
 // Run lists them.
@@ -35,7 +35,7 @@ func (c *InspectionsCmd) run(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	return printTable(out, list.Inspections, "no operator has read messages", "BEGUN\tOPERATOR\tTENANT\tREASON", func(i httpapi.Inspection) []string {
-		return []string{localTime(i.At, ""), printable(i.Operator), cmp.Or(i.Tenant, "all"), printable(i.Reason)}
+	return printTable(out, list.Inspections, "no operator has looked at people's data", "BEGUN\tOPERATOR\tTENANT\tREASON\tABOUT", func(i httpapi.Inspection) []string {
+		return []string{localTime(i.At, ""), printable(i.Operator), cmp.Or(i.Tenant, "all"), printable(i.Reason), printable(i.About)}
 	})
 }

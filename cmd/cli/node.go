@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,8 +24,10 @@ import (
 	"kith/actors/host"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
+	"kith/gateway/console"
 	"kith/gateway/httpapi"
 	"kith/gateway/limit"
+	"kith/gateway/monitor"
 	"kith/gateway/outbound"
 	"kith/gateway/session"
 	"kith/gateway/signin"
@@ -37,14 +40,17 @@ import (
 
 // A node is a server with all of its parts.
 type node struct {
-	config   Config
-	log      *slog.Logger
-	db       *storage.DB
-	host     *host.Host
-	socket   *socket.Server
-	door     *httpapi.Door
-	desk     *signin.Desk
-	internal *httpapi.Internal
+	config     Config
+	log        *slog.Logger
+	db         *storage.DB
+	host       *host.Host
+	socket     *socket.Server
+	door       *httpapi.Door
+	desk       *signin.Desk
+	internal   *httpapi.Internal
+	console    *console.Console
+	logged     *monitor.Log
+	monitoring sync.WaitGroup
 
 	ops       net.Listener
 	operator  net.Listener  // the operator's socket
@@ -53,6 +59,7 @@ type node struct {
 	metrics   *prometheus.Registry
 	requests  *limit.Requests // the budgets of users, over HTTP and WebSocket together
 	outbound  *outbound.Worker
+	backups   string     // their folder
 	backingUp sync.Mutex // held while a backup is made
 	erased    *erasureList
 
@@ -63,6 +70,8 @@ type node struct {
 	latest  Config                 // as it was read last; only used by reloads
 	pause   func(time.Duration)    // linger, except in tests
 
+	shown atomic.Pointer[Config] // latest, for the console
+
 	keyFiles map[string]string // the last keyFileStates; only used by reloads
 }
 
@@ -70,8 +79,9 @@ type node struct {
 func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err error) {
 	// Only the user who runs the node may read its files, from their creation on.
 	syscall.Umask(0o077)
+	log, logged := keeping(log)
 	n = &node{
-		config: config, log: log, metrics: prometheus.NewRegistry(),
+		config: config, log: log, logged: logged, metrics: prometheus.NewRegistry(),
 		draining: make(chan struct{}), failed: make(chan error, 8),
 		reread: func() (Config, error) { return config, nil }, latest: config,
 	}
@@ -114,14 +124,13 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
-	backups, err := config.backupDir()
-	if err != nil {
+	if n.backups, err = config.backupDir(); err != nil {
 		return nil, err
 	}
-	n.erased = &erasureList{Adviser: n.outbound, path: filepath.Join(backups, erasedFile), db: n.db, log: log}
+	n.erased = &erasureList{Adviser: n.outbound, path: filepath.Join(n.backups, erasedFile), db: n.db, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
-		Followers:  map[string]host.Follower{"webhooks": n.outbound},
+		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},
 		ClockRight: clockRight, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
 		Brief: registry.Brief,
 		Fatal: func(err error) {
@@ -202,7 +211,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return err
 	}
 	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks: n.checks(), Metrics: n.metrics, Admin: operator{n}, Version: version, Log: n.log,
+		Checks: n.checks(), Metrics: n.metrics, Admin: operator{n}, Console: n.openConsole(socket), Version: version, Log: n.log,
 		Socket: socket, Names: n.config.Operator.Names, MetricsTokenFile: n.config.Operator.MetricsTokenFile,
 	})
 	return err
@@ -294,6 +303,8 @@ func (n *node) start() error {
 	select {
 	case <-n.socket.Started():
 		go n.certify() // Until the node is stopped.
+		n.console.Monitor.Mark(monitor.Start, version, 0)
+		n.monitoring.Go(func() { n.console.Monitor.Run(n.draining) })
 		return nil
 	case err := <-n.failed:
 		if errors.Is(err, syscall.EACCES) {
@@ -363,6 +374,7 @@ func (n *node) stop(ctx context.Context) error {
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
 	n.outbound.Stop(ctx) // Before the host, which stores the results of its attempts.
+	n.monitoring.Wait()
 	return errors.Join(
 		closed,
 		n.host.Stop(ctx),

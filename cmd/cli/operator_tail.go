@@ -22,9 +22,7 @@ func (o operator) Tail(by string, req httpapi.TailRequest) (result httpapi.TailR
 	}
 	q := host.TailQuestion{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
-		if req.Sudo != "" {
-			by += " (sudo: " + req.Sudo + ")"
-		}
+		by = httpapi.Sudo(by, req.Sudo)
 		q.Reads = &entity.Inspection{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
 	}
 	t, err := o.host.Tail(q)
@@ -58,5 +56,9 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 
 // Inspections implements httpapi.Admin.
 func (o operator) Inspections(limit int) ([]entity.Inspection, error) {
-	return o.host.Inspections(limit)
+	latest, err := o.host.Inspections(limit)
+	for i := range latest {
+		latest[i].About = o.console.Name(latest[i].About)
+	}
+	return latest, err
 }

@@ -83,6 +83,7 @@ func (n *node) reload() {
 	}
 	later := laterSettings(n.config, config)
 	n.latest = n.keepTenants(config)
+	n.shown.Store(new(n.latest))
 	n.reloadKeys(n.latest)
 	n.reloadWebhooks(n.latest)
 	if err := n.setAccounts(n.latest); err != nil {

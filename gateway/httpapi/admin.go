@@ -40,7 +40,7 @@ type Admin interface {
 	AcceptClock() Clock
 	// Tail returns what has happened in conversations since the last question.
 	Tail(operator string, req TailRequest) (TailResult, error)
-	// Inspections returns the latest times that operators have watched messages, at most limit.
+	// Inspections returns the latest times that operators have looked at people's data, at most limit.
 	Inspections(limit int) ([]entity.Inspection, error)
 }
 
@@ -176,12 +176,13 @@ type Happening struct {
 	Event          json.RawMessage `json:"event"` // as clients receive it, but without its body if there is no reason
 }
 
-// An Inspection says that an operator has watched messages.
+// An Inspection says that an operator has looked at data about people.
 type Inspection struct {
 	At       time.Time `json:"at"`
 	Operator string    `json:"operator"`
 	Tenant   string    `json:"tenant,omitempty"` // missing: all
 	Reason   string    `json:"reason"`
+	About    string    `json:"about,omitempty"` // "u:ann" or "c:17", if it was only one
 }
 
 // Inspections is the response of GET /admin/inspections, the latest first.
@@ -194,12 +195,14 @@ type action struct {
 	verb string
 	run  func(body []byte) (any, error)
 	by   func(operator string, body []byte) (any, error) // instead of run, if it needs the operator's account
+
+	console bool // the console may use it, too
 }
 
 func (i *Internal) actions() map[string]action {
 	a := i.deps.Admin
 	return map[string]action{
-		admin + "backup": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
+		admin + "backup": {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
 		admin + "erase": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
 			var req EraseRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
@@ -222,11 +225,11 @@ func (i *Internal) actions() map[string]action {
 			}
 			return a.Keys(req)
 		}},
-		admin + "deadletters": {verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
+		admin + "deadletters": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
 			letters, total, err := a.DeadLetters(maxLetters)
 			return listLetters(letters, total), err
 		}},
-		admin + "deadletters/replay": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) {
+		admin + "deadletters/replay": {console: true, verb: fasthttp.MethodPost, run: func([]byte) (any, error) {
 			n, err := a.ReplayDeadLetters()
 			return Replayed{n}, err
 		}},
@@ -240,7 +243,7 @@ func (i *Internal) actions() map[string]action {
 			}
 			return a.Tail(operator, req)
 		}},
-		admin + "inspections": {verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
+		admin + "inspections": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
 			latest, err := a.Inspections(maxLetters)
 			return listInspections(latest), err
 		}},
@@ -249,7 +252,7 @@ func (i *Internal) actions() map[string]action {
 
 // administer runs an action. It requires the media type application/json, which an HTML
 // form cannot send.
-func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action) {
+func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
 	if ctx.IsPost() && !strings.HasPrefix(string(ctx.Request.Header.ContentType()), "application/json") {
 		unsupported(fasthttp.StatusUnsupportedMediaType, "the body must be application/json").write(ctx)
 		return
@@ -261,7 +264,7 @@ func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action) {
 		return
 	}
 	if a.by != nil {
-		a.run = func(body []byte) (any, error) { return a.by(operatorOf(ctx), body) }
+		a.run = func(body []byte) (any, error) { return a.by(operator(), body) }
 	}
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
@@ -329,7 +332,7 @@ func listLetters(letters []entity.Parked, total int) DeadLetters {
 func listInspections(latest []entity.Inspection) Inspections {
 	list := Inspections{[]Inspection{}}
 	for _, i := range latest {
-		list.Inspections = append(list.Inspections, Inspection{i.At.UTC(), i.Operator, i.Tenant, i.Reason})
+		list.Inspections = append(list.Inspections, Inspection{i.At.UTC(), i.Operator, i.Tenant, i.Reason, i.About})
 	}
 	return list
 }

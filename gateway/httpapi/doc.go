@@ -26,6 +26,6 @@
 //
 // Internal is the second server in this package. At a TCP address it reports whether the
 // process is healthy. At a Unix socket, where the kernel identifies the user, it has the
-// pages for the operator: metrics, profiles, backups. Web pages in a browser can use
-// neither.
+// pages for the operator: metrics, profiles, backups. The only web page that may use any
+// of them is the console, after a link from that socket (console.go).
 package httpapi

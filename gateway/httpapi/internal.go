@@ -51,6 +51,7 @@ type InternalDeps struct {
 		prometheus.Gatherer
 	}
 	Admin   Admin
+	Console Console
 	Version string // of the product, as released
 	Log     *slog.Logger
 
@@ -62,12 +63,15 @@ type InternalDeps struct {
 // Internal is the HTTP server for operators. It has two listeners. At a TCP address,
 // everybody can see whether the server is healthy, and clients with the metrics token can
 // read the metrics. All other pages show data from memory or change something, so they
-// are only at a Unix socket, where the kernel identifies the user.
+// are only at a Unix socket, where the kernel identifies the user. There they can
+// get a link that lets their browser use some of these pages (console.go).
 type Internal struct {
 	deps    InternalDeps
 	pages   map[string]fasthttp.RequestHandler // by path
 	acts    map[string]action                  // by path
 	profile fasthttp.RequestHandler            // the index of the profiles, and the profiles that have no page of their own
+
+	passes passes
 
 	address, socket *server
 }
@@ -98,6 +102,9 @@ func NewInternal(deps InternalDeps) (*Internal, error) {
 		profiles + "trace":   fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Trace),
 	}
 	i.acts = i.actions()
+	if err := i.addConsole(); err != nil {
+		return nil, fmt.Errorf("the console: %w", err)
+	}
 	door := func(most int, proven bool) *server {
 		s := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
 		s.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
@@ -145,17 +152,25 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 		page = i.profile
 	}
 	act, acts := i.acts[path]
-	refused := i.foreign(ctx)
-	if refused == nil && !proven && (acts || page != nil) {
+	refused, operator := i.foreign(ctx), func() string { return operatorOf(ctx) }
+	switch {
+	case refused != nil, proven:
+	case act.console && len(ctx.Request.Header.Peek(consoleField)) > 0:
+		var name string
+		name, refused = i.passes.holder(ctx)
+		operator = func() string { return name }
+	case acts || page != nil && !isConsole(path):
 		refused = i.operatorOnly(ctx, path)
 	}
 	switch {
 	case refused != nil:
 		refused.write(ctx)
+	case path == sessionPath:
+		i.passes.serve(ctx)
 	case acts:
-		i.administer(ctx, act)
+		i.administer(ctx, act, operator)
 	case page == nil:
-		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith deadletters`, `kith clock` and `kith mark`, "+admin)
+		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith deadletters`, `kith clock` and `kith mark`, "+admin)
 	case !ctx.IsGet() && !ctx.IsHead():
 		refuseInternal(ctx, fasthttp.StatusMethodNotAllowed, "only GET is allowed here")
 	default:

@@ -76,6 +76,13 @@ type coding struct {
 
 // addFiles adds a route for each file of the page.
 func (d *Door) addFiles(files fs.FS) error {
+	return readPage(files, func(name string, f *pageFile) {
+		d.addRoute("/"+name, "page", f.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	})
+}
+
+// readPage calls add with each file of a page. The name of the page itself is empty.
+func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -99,7 +106,7 @@ func (d *Door) addFiles(files fs.FS) error {
 		if name == indexFile {
 			name = ""
 		}
-		d.addRoute("/"+name, "page", f.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+		add(name, f)
 		return nil
 	})
 }

@@ -102,7 +102,9 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 	if err != nil {
 		return unread, err
 	}
-	how, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
+	a := Attempt{At: time.Now(), Type: shown.Type, ConversationID: event.Ref.ID, Seq: event.Seq}
+	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
+	w.remember(event.Ref.Tenant, a, err)
 	if err != nil && w.ctx.Err() != nil {
 		return interrupted, errStopping
 	}
@@ -159,17 +161,17 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 }
 
 // post sends a body once. The answer's body is written to answer.
-func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (outcome, error) {
+func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (how outcome, status int, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return unread, errors.New("the URL cannot be used") // The original error would contain the URL.
+		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
 	}
 	now := time.Now()
 	var signatures []string
 	for _, s := range e.signers {
 		signature, err := s.Sign(id, now, body)
 		if err != nil {
-			return unread, fmt.Errorf("sign the delivery: %w", err)
+			return unread, 0, fmt.Errorf("sign the delivery: %w", err)
 		}
 		signatures = append(signatures, signature)
 	}
@@ -180,13 +182,15 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	req.Header.Set("User-Agent", e.agent)
 	resp, err := e.transport.RoundTrip(req)
 	if err != nil {
-		return explain(err)
+		how, err = explain(err)
+		return how, 0, err
 	}
 	// The status alone decides. If the body ends early or late, or if Close fails, only
 	// the connection is lost.
 	_, _ = io.CopyN(answer, resp.Body, maxAnswerBytes)
 	_ = resp.Body.Close()
-	return judge(resp.StatusCode)
+	how, err = judge(resp.StatusCode)
+	return how, resp.StatusCode, err
 }
 
 // judge returns the outcome for a status.
@@ -244,7 +248,7 @@ func (w *Worker) Post(ctx context.Context, hook Webhook, id string, body []byte)
 	var answer bytes.Buffer
 	e, err := w.endpoint("", hook)
 	if err == nil {
-		_, err = e.post(ctx, id, body, &answer)
+		_, _, err = e.post(ctx, id, body, &answer)
 	}
 	return answer.Bytes(), err
 }

@@ -101,7 +101,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time)
 	}
 	var answer bytes.Buffer
 	id := fmt.Sprintf("chk_%d_%s", req.ConversationId, strconv.FormatInt(now.UnixNano(), 36))
-	how, err := e.post(ctx, id, body, &answer)
+	how, _, err := e.post(ctx, id, body, &answer)
 	if err != nil {
 		return nil, how, err
 	}

@@ -45,6 +45,9 @@ const (
 	MaxConnections = maxInFlight + maxChecks + 2*maxIdle
 )
 
+// Follower is the name under which a Worker follows the journal.
+const Follower = "webhooks"
+
 // A Node executes queries and returns the numbers of tenants. host.Host is one.
 type Node interface {
 	// Submit executes a query. done is called with the result on another goroutine.
@@ -101,6 +104,7 @@ type line struct {
 	listed   bool      // set while the line is in Worker.turns
 	held     time.Time // no attempts are made before this time
 	last     error     // the error of the last failure
+	attempts []Attempt // the latest ones, the oldest first
 }
 
 // A task is an event to deliver, with the function that receives the outcome.

@@ -11,7 +11,6 @@ import (
 	"io"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -159,23 +158,47 @@ const maxLetters = 20
 type Mailbox struct {
 	Terminal io.Writer // also gets each code; never a log. nil: there is none
 
-	mu    sync.Mutex // guards lines
-	lines []string   // the latest first
+	mu    sync.Mutex // guards codes
+	codes []Code     // the latest first
+}
+
+// A Code is one that a Mailbox has taken.
+type Code struct {
+	At   time.Time `json:"at"`
+	By   string    `json:"by"`
+	To   string    `json:"to"`
+	Code string    `json:"code"`
+}
+
+func (c Code) String() string {
+	return fmt.Sprintf("  %s  %s is the code for %s\n", c.At.Format(time.TimeOnly), c.Code, c.To)
 }
 
 func (m *Mailbox) put(l letter) {
-	line := fmt.Sprintf("  %s  %s is the code for %s\n", time.Now().Format(time.TimeOnly), l.Code, l.To)
+	c := Code{time.Now(), l.By, l.To, l.Code}
 	if m.Terminal != nil {
-		fmt.Fprint(m.Terminal, line)
+		fmt.Fprint(m.Terminal, c)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.lines = slices.Insert(m.lines[:min(len(m.lines), maxLetters-1)], 0, line)
+	m.codes = slices.Insert(m.codes[:min(len(m.codes), maxLetters-1)], 0, c)
 }
 
-// Text returns the latest codes.
-func (m *Mailbox) Text() string {
+// Codes returns the latest codes. A nil Mailbox has none.
+func (m *Mailbox) Codes() []Code {
+	if m == nil {
+		return []Code{}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return "This development server sends no mail and no SMS. Its codes are here, the latest first.\n\n" + strings.Join(m.lines, "")
+	return append([]Code{}, m.codes...)
+}
+
+// Text returns them as a page.
+func (m *Mailbox) Text() string {
+	text := "This development server sends no mail and no SMS. Its codes are here, the latest first.\n\n"
+	for _, c := range m.Codes() {
+		text += c.String()
+	}
+	return text
 }

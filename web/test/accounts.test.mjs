@@ -85,7 +85,7 @@ class Device {
     await this.press('Delete account');
     await this.page.getByRole('dialog').getByRole('textbox').fill(id);
     await this.press('Delete account');
-    await this.page.waitForURL(/#deleted/);
+    await this.sees('Your account was deleted');
   }
 
   /** looksAt checks the screen with a text for barriers. */

@@ -8,7 +8,7 @@ import { json } from 'node:stream/consumers';
 import Provider from 'oidc-provider';
 import { until } from './world.mjs';
 
-async function listening() {
+export async function listening() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   return [server, server.address().port];

@@ -15,6 +15,7 @@ import './people.test.mjs';
 import './modes.test.mjs';
 import './pages.test.mjs';
 import './accounts.test.mjs';
+import './console.test.mjs';
 
 /** Three people wait most of the time, so two cores are enough for as many stories. */
 const concurrency = 3;

@@ -29,7 +29,7 @@ export async function byCode(show: Show, to: string, use: Use, others: Step['oth
     others: [
       codes && [say.showCodes, () => window.open(codes), 'plain'],
       [say.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
-      calls && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
+      calls && !caller && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
       ...others,
     ],
   });

@@ -43,10 +43,3 @@ export function ChatFace({ dialog, size }: { dialog: Dialog; size?: number }) {
   if (person) return <PersonFace id={person} size={size} presence={Boolean(dialog.peer)} />;
   return <Face id={dialog.conversation_id!} name={dialog.info?.name ?? ''} size={size} square />;
 }
-
-export const Logo = () => (
-  <svg class="logo" viewBox="0 0 100 100" role="img" aria-label="Kith">
-    <path fill="currentColor" d="M41.3 5Q50 0 58.7 5L84.6 20Q93.3 25 93.3 35L93.3 65Q93.3 75 84.6 80L58.7 95Q50 100 41.3 95L15.4 80Q6.7 75 6.7 65L6.7 35Q6.7 25 15.4 20Z" />
-    <path d="M38 29v42M64 31L41 51l24 19" fill="none" stroke="var(--floor)" stroke-width="9" stroke-linecap="round" stroke-linejoin="round" />
-  </svg>
-);

@@ -7,7 +7,7 @@ import { Welcome } from '../accounts/welcome.tsx';
 import { askWays, ways } from '../accounts/proofs.ts';
 import { ended, signedOut } from '../api/link.ts';
 import { forget, keep, type Session } from '../api/session.ts';
-import { Logo } from '../look/face.tsx';
+import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Sheets } from '../look/sheet.tsx';
 import { me } from '../store/state.ts';
@@ -22,7 +22,7 @@ export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => { if (ended.value === signedOut) forget(); }, [ended.value]); // Somebody else may have the device now.
   useEffect(() => void askWays(), []);
-  if (ended.value === restricted) return <main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /><Sheets /></main>;
+  if (ended.value === restricted) return <><main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /></main><Sheets /></>;
   if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
   if (!ways.value) return null;
   const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };

@@ -1,0 +1,96 @@
+package console
+
+import (
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+)
+
+type talk struct {
+	ID       uint64        `json:"id"`
+	Type     string        `json:"type"`
+	Name     string        `json:"name,omitempty"`
+	Size     uint32        `json:"size"`     // members
+	Messages uint64        `json:"messages"` // that were ever sent
+	Created  time.Time     `json:"created,omitzero"`
+	Active   time.Time     `json:"active,omitzero"`   // its last event
+	Members  *page[member] `json:"members,omitempty"` // not in lists
+}
+
+type member struct {
+	User   string    `json:"user"`
+	Role   string    `json:"role"`
+	Joined time.Time `json:"joined,omitzero"`
+}
+
+func talkOf(v *entity.View) *talk {
+	info, ok := conversation.Info.Get(v)
+	if !ok {
+		return nil
+	}
+	head := v.Head()
+	return &talk{v.Self().ID, strings.ToLower(info.Type.String()), info.Name, info.Members, head.Ordinal, moment(info.CreatedAt), moment(head.At), nil}
+}
+
+func (c *Console) conversations(operator string, req listRequest) (page[*talk], error) {
+	return list(c, operator, req, pb.Kind_CONVERSATION, "listed conversations", talkOf)
+}
+
+type conversationRequest struct {
+	listRequest        // of its members
+	ID          uint64 `json:"id"`
+}
+
+func (c *Console) conversation(operator string, req conversationRequest) (found *talk, err error) {
+	t, err := c.tenant(operator, req.in)
+	if err != nil {
+		return nil, err
+	}
+	ref := entity.Conversation(t.number, req.ID)
+	err = c.browse(ref, func(v *entity.View) {
+		if found = talkOf(v); found != nil {
+			found.Members = members(v, req.After)
+		}
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case found == nil:
+		return nil, entity.Errorf(entity.NotFound, "%s has no conversation with this number", t.name)
+	}
+	return found, t.recordLook("looked at the members of a conversation", ref)
+}
+
+func members(v *entity.View, after uint64) *page[member] {
+	p := &page[member]{Items: []member{}}
+	for key := range conversation.Present.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+		if len(p.Items) == pageSize {
+			p.Next = after
+			break
+		}
+		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
+		p.Items, after = append(p.Items, member{m.GetUserId(), strings.ToLower(m.GetRole().String()), moment(m.GetJoinedAt())}), key.User
+	}
+	return p
+}
+
+type liveRequest struct {
+	listRequest
+	Who string `json:"who"` // any text that tells this page from others
+}
+
+// live is the tail, without the field that asks for messages.
+func (c *Console) live(operator string, req liveRequest) (httpapi.TailResult, error) {
+	t, err := c.tenant(operator, req.in)
+	if err == nil {
+		err = t.recordLook("watched who does what, without content", entity.Ref{})
+	}
+	if err != nil {
+		return httpapi.TailResult{}, err
+	}
+	return c.Admin.Tail(operator, httpapi.TailRequest{Who: "console " + req.Who, Tenant: t.name, After: req.After})
+}

@@ -1,0 +1,49 @@
+package console
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/gateway/outbound"
+)
+
+type webhook struct {
+	Configured bool `json:"configured"`
+	Waiting    int  `json:"waiting"` // conversations with events that are not delivered yet
+	outbound.Status
+}
+
+func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
+	t, err := c.tenant(operator, req)
+	if err == nil {
+		w.Status, w.Configured = c.Webhooks.Status(t.number)
+		w.Waiting = len(c.Host.Owed(outbound.Follower, t.number, false))
+	}
+	return w, err
+}
+
+type againRequest struct {
+	in
+	ConversationID uint64 `json:"conversation_id"` // 0: only what is waiting
+	Seq            uint64 `json:"seq"`
+}
+
+// sendAgain tries everything that waits now, and repeats one of the latest attempts. It takes no other event:
+// the console must not be a way to send old messages anywhere.
+func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
+	t, err := c.tenant(operator, req.in)
+	if err != nil {
+		return none{}, err
+	}
+	status, _ := c.Webhooks.Status(t.number)
+	named := req.ConversationID != 0
+	if named && !slices.ContainsFunc(status.Attempts, func(a outbound.Attempt) bool { return a.ConversationID == req.ConversationID && a.Seq == req.Seq }) {
+		return none{}, entity.Errorf(entity.NotFound, "this event is not among the latest attempts any more")
+	}
+	c.Webhooks.Resume(t.number)
+	event := entity.Entry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
+	if owed := c.Host.Owed(outbound.Follower, t.number, true); named && !slices.Contains(owed, event) {
+		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
+	}
+	return none{}, nil
+}

@@ -1,0 +1,75 @@
+# Alert rules for Prometheus: name this file in rule_files. A test finds each metric in a running server.
+groups:
+  - name: kith
+    rules:
+      - alert: KithSilent
+        expr: absent(kith_gateway_sessions) or (kith_gateway_sessions offset 1h unless kith_gateway_sessions)
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "A server reports no metrics, so no other alert about it can fire. See whether it runs."}
+
+      - alert: KithDiskHangs
+        expr: kith_storage_commit_running_seconds > 2
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "The disk does not answer, so nothing is acknowledged."}
+
+      - alert: KithDiskFull
+        expr: kith_storage_low == 1
+        labels: {severity: critical}
+        annotations: {summary: "The disk is nearly full, and writes are refused. Make room."}
+
+      - alert: KithStoreDamaged
+        expr: kith_storage_damaged_files > 0
+        labels: {severity: critical}
+        annotations: {summary: "Parts of the store cannot be read. Stop the server and run kith verify."}
+
+      - alert: KithDiskFilling
+        expr: predict_linear(kith_storage_free_bytes[6h], 3 * 86400) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "At this rate the disk is full within three days."}
+
+      - alert: KithMessagesSlow
+        expr: >-
+          histogram_quantile(0.99, rate(kith_gateway_rpc_seconds_bucket{method="Messages.Send"}[5m])) > 0.05
+          or histogram_quantile(0.99, rate(kith_http_request_seconds_bucket{method="Messages.Send"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Messages take more than 50 ms. kith top says why."}
+
+      - alert: KithOverloaded
+        expr: rate(kith_host_overloaded_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The server keeps refusing calls because too many are waiting."}
+
+      - alert: KithClockNotUsed
+        expr: kith_host_clock_held == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The machine's clock has jumped. See kith clock."}
+
+      - alert: KithDeadLetters
+        expr: increase(kith_host_dead_letters_total[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "Something could not be delivered. See kith deadletters list."}
+
+      - alert: KithWebhookFails
+        expr: >-
+          sum without (outcome) (rate(kith_webhook_attempts_total{outcome!~"delivered|vanished|unconfigured"}[15m]))
+          / sum without (outcome) (rate(kith_webhook_attempts_total[15m])) > 0.5
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Most events do not reach the webhook of {{ $labels.tenant }}. The console has its answers."}
+
+      - alert: KithPanics
+        expr: increase(kith_host_panics_total[1h]) + increase(kith_gateway_panics_total[1h]) + increase(kith_http_panics_total[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "A request has met a bug. The log says where."}
+
+      - alert: KithCertificateEnds
+        expr: (kith_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "A certificate ends within a week."}

@@ -1,0 +1,99 @@
+package monitor
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// Figures are what an operator wants to know, by name. One that is not known is missing, and never 0.
+type Figures map[string]float64
+
+// The names of the figures. Durations are the 99th percentile.
+const (
+	Connected   = "connected"
+	Messages    = "messages_per_second"
+	SendMs      = "send_ms"       // from a message's arrival until it is durable
+	DiskMs      = "disk_ms"       // of one commit
+	DiskBusy    = "disk_busy"     // the share of the time in which a commit ran
+	DiskHangsMs = "disk_hangs_ms" // for how long the current commit has been running
+	Stalls      = "write_stalls"
+	Waiting     = "calls_waiting"
+	Overloaded  = "calls_overloaded"
+	CoresUsed   = "cores_used"
+	Cores       = "cores"
+	Memory      = "memory_bytes"
+	Free        = "free_bytes"
+	Stored      = "store_bytes"
+)
+
+const (
+	sendMethod    = "Messages.Send"
+	commitSeconds = "kith_storage_commit_seconds"
+)
+
+// sources say how each figure is computed from a metric.
+var sources = []struct {
+	figure, metric string
+	of             func(r reading, metric string) float64
+}{
+	{Connected, "kith_gateway_sessions", level},
+	{Messages, socketCalls, func(r reading, _ string) float64 { return r.methods[sendMethod].ok / r.seconds }},
+	{SendMs, socketSeconds, func(r reading, _ string) float64 { return r.methods[sendMethod].took.quantileMs(.99) }},
+	{DiskMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(.99) }},
+	{DiskBusy, commitSeconds, func(r reading, metric string) float64 { return min(1, rate(r, metric)) }},
+	{DiskHangsMs, "kith_storage_commit_running_seconds", func(r reading, metric string) float64 { return 1000 * level(r, metric) }},
+	{Stalls, "kith_storage_write_stalls_total", increase},
+	{Waiting, "kith_host_unreleased", level},
+	{Overloaded, "kith_host_overloaded_total", increase},
+	{CoresUsed, "process_cpu_seconds_total", rate},
+	{Cores, "go_sched_gomaxprocs_threads", level},
+	{Memory, "process_resident_memory_bytes", level},
+	{Free, "kith_storage_free_bytes", level},
+	{Stored, "kith_storage_disk_bytes", level},
+}
+
+func level(r reading, metric string) float64    { return r.gauges[metric] }
+func increase(r reading, metric string) float64 { return r.counters[metric] }
+func rate(r reading, metric string) float64     { return r.counters[metric] / r.seconds }
+
+// figures returns the figures, and the metrics that the server should have and does not.
+func (r reading) figures() (all Figures, gone []string) {
+	all = Figures{}
+	for _, s := range sources {
+		_, gauge := r.gauges[s.metric]
+		if _, counter := r.counters[s.metric]; !gauge && !counter {
+			gone = append(gone, s.metric)
+		} else if v := s.of(r, s.metric); !math.IsNaN(v) {
+			all[s.figure] = rounded(v)
+		}
+	}
+	return all, slices.Compact(gone)
+}
+
+func rounded(v float64) float64 { return math.Round(v*1000) / 1000 }
+
+// A Method says how the calls of one method went.
+type Method struct {
+	Name    string  `json:"name"`
+	Calls   int     `json:"calls"`
+	Refused int     `json:"refused"`
+	P50Ms   float64 `json:"p50_ms"`
+	P99Ms   float64 `json:"p99_ms"`
+}
+
+// slowest returns the methods that were called, the slowest first.
+func (r reading) slowest() []Method {
+	all := []Method{}
+	for name, c := range r.methods {
+		m := Method{Name: name, Calls: int(c.ok + c.refused), Refused: int(c.refused)}
+		if p50 := c.took.quantileMs(.5); !math.IsNaN(p50) {
+			m.P50Ms, m.P99Ms = rounded(p50), rounded(c.took.quantileMs(.99))
+		}
+		if m.Calls > 0 {
+			all = append(all, m)
+		}
+	}
+	slices.SortFunc(all, func(a, b Method) int { return cmp.Or(cmp.Compare(b.P99Ms, a.P99Ms), cmp.Compare(a.Name, b.Name)) })
+	return all
+}

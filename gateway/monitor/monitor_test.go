@@ -1,0 +1,146 @@
+package monitor
+
+import (
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+)
+
+// A server has a few of the metrics of a real one, and a clock that the test advances.
+type server struct {
+	*Monitor
+	t        *testing.T
+	time     time.Time
+	registry *prometheus.Registry
+	sessions prometheus.Gauge
+	calls    *prometheus.CounterVec
+	seconds  *prometheus.HistogramVec
+}
+
+func start(t *testing.T, path string, at time.Time) *server {
+	s := &server{t: t, time: at, registry: prometheus.NewRegistry()}
+	with := promauto.With(s.registry)
+	s.sessions = with.NewGauge(prometheus.GaugeOpts{Name: "kith_gateway_sessions"})
+	s.calls = with.NewCounterVec(prometheus.CounterOpts{Name: socketCalls}, []string{"method", "code"})
+	s.seconds = with.NewHistogramVec(prometheus.HistogramOpts{Name: socketSeconds, Buckets: []float64{.001, .002, .1, .2}}, []string{"method"})
+	s.Monitor = Open(path, s.registry, slog.New(slog.DiscardHandler), func() time.Time { return s.time })
+	s.Mark(Start, "1.0", 0)
+	return s
+}
+
+var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+// run sends a message each second.
+func (s *server) run(d time.Duration, took float64) {
+	for range d / every {
+		for range every / time.Second {
+			s.calls.WithLabelValues(sendMethod, "ok").Inc()
+			s.seconds.WithLabelValues(sendMethod).Observe(took)
+		}
+		s.time = s.time.Add(every)
+		s.note(false)
+	}
+}
+
+func (s *server) report(span string) Report {
+	r, err := s.Report(span)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return r
+}
+
+func TestASlowTimeLeavesTheFiguresAndStaysInTheChart(t *testing.T) {
+	s := start(t, "", noon)
+	s.run(time.Minute, .15)
+	s.run(time.Minute, .0015)
+	r := s.report("hour")
+	got := fmt.Sprint(r.Now[Messages], r.Now[SendMs], r.Chart.Points[0].Figures[SendMs], r.Methods)
+	if want := "1 1.99 199 [{Messages.Send 120 0 2 198}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	s.run(2*time.Hour, .0015)
+	if r = s.report("hour"); r.Methods[0].P99Ms > 2 || len(s.past.Points["hour"]) != maxPoints || len(r.Chart.Marks) != 0 {
+		t.Errorf("two hours later: %v, %d points, marks %v", r.Methods, len(s.past.Points["hour"]), r.Chart.Marks)
+	}
+	if day := s.report("day").Chart; day.Points[0].Figures[SendMs] < 100 || len(day.Marks) != 1 {
+		t.Errorf("the day begins with %v and has the marks %v", day.Points[0], day.Marks)
+	}
+}
+
+func TestChartsOutlastARestartAndADamagedFile(t *testing.T) {
+	path, stopped := filepath.Join(t.TempDir(), "figures"), make(chan struct{})
+	close(stopped)
+	s := start(t, path, noon)
+	s.run(time.Minute, .001)
+	s.Run(stopped)
+	want := func(at time.Time, points, marks int) {
+		t.Helper()
+		s := start(t, path, at)
+		s.run(every, .001)
+		if c := s.report("month").Chart; len(c.Points) != points || len(c.Marks) != marks {
+			t.Errorf("%d points and %d marks, want %d and %d", len(c.Points), len(c.Marks), points, marks)
+		}
+	}
+	want(noon.Add(time.Hour), 2, 2)
+	want(noon.Add(-time.Hour), 1, 1) // The clock was ahead.
+	for _, text := range []string{"", "null", `{"points":{"month":[{"at":"2026`} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		want(noon, 1, 1)
+	}
+}
+
+func TestAMetricThatIsGoneIsReportedAndNotZero(t *testing.T) {
+	s := start(t, "", noon)
+	for _, there := range []bool{true, false} {
+		r := s.report("")
+		if _, known := r.Now[Connected]; known != there || strings.Contains(fmt.Sprint(r.Notices), "kith_gateway_sessions") == there {
+			t.Errorf("it is there: %v; figures %v, notices %v", there, r.Now, r.Notices)
+		}
+		s.registry.Unregister(s.sessions)
+	}
+}
+
+func TestNoticesSayWhyMessagesAreSlow(t *testing.T) {
+	for want, f := range map[string]Figures{
+		"[]":                {SendMs: 3, DiskMs: 2, CoresUsed: 2, Cores: 2},
+		"wait for the disk": {SendMs: 490, DiskMs: 200, CoresUsed: .1, Cores: 2},
+		"processor is busy": {SendMs: 90, DiskMs: 30, CoresUsed: 1.9, Cores: 2},
+		"cannot keep up":    {SendMs: 900, DiskMs: 800, Stalls: 1},
+		"neither the disk":  {SendMs: 300, DiskMs: 1, CoresUsed: .1, Cores: 2},
+		"does not answer":   {DiskHangsMs: 9000}, // No message has ended, so none was measured.
+		"refused 7 calls":   {Overloaded: 7},
+	} {
+		if got := f.notices(); len(got) > 1 || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("%v: %v, want %q", f, got, want)
+		}
+	}
+}
+
+func TestATimeBeyondAllBucketsIsTheLastBound(t *testing.T) {
+	if got := (histogram{1: 0, 5: 0, math.Inf(1): 3}).quantileMs(.99); got != 5000 {
+		t.Errorf("p99 = %v, want 5000", got)
+	}
+}
+
+func TestTheLogIsBounded(t *testing.T) {
+	var l Log
+	for size, want := range map[int]int{1: maxLogLines, maxLogBytes / 64: 64} {
+		for range 2 * maxLogLines {
+			fmt.Fprint(&l, strings.Repeat("1", size))
+		}
+		if got := len(l.Lines()); got != want {
+			t.Errorf("%d lines of %d bytes, want %d", got, size, want)
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package monitor
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	dto "github.com/prometheus/client_model/go"
+)
+
+// A reading is the metrics at one moment, or what has changed between two.
+type reading struct {
+	at       time.Time
+	seconds  float64              // between the two
+	gauges   map[string]float64   // by name, added up over their labels
+	counters map[string]float64   // likewise
+	spreads  map[string]histogram // of histograms without labels
+	methods  map[string]calls     // only those that were called, over sockets and HTTP together
+}
+
+// calls are those of one method.
+type calls struct {
+	took        histogram
+	ok, refused float64
+}
+
+// A histogram counts durations by the upper bound of their bucket, in seconds.
+type histogram map[float64]float64
+
+// The metrics of methods. Each has the label "method", and the counters have "code".
+const (
+	socketCalls   = "kith_gateway_rpc_total"
+	socketSeconds = "kith_gateway_rpc_seconds"
+	httpCalls     = "kith_http_requests_total"
+	httpSeconds   = "kith_http_request_seconds"
+)
+
+func read(families []*dto.MetricFamily, at time.Time) reading {
+	r := reading{at: at, gauges: map[string]float64{}, counters: map[string]float64{}, spreads: map[string]histogram{}, methods: map[string]calls{}}
+	for _, f := range families {
+		name := f.GetName()
+		for _, m := range f.Metric {
+			switch {
+			case name == socketCalls, name == socketSeconds, name == httpCalls, name == httpSeconds:
+				r.counters[name] = 0 // It is there.
+				r.addCalls(m)
+			case m.Gauge != nil:
+				r.gauges[name] += m.Gauge.GetValue()
+			case m.Counter != nil:
+				r.counters[name] += m.Counter.GetValue()
+			case m.Histogram != nil && len(m.Label) == 0:
+				r.spreads[name], r.counters[name] = histogramOf(m.Histogram), m.Histogram.GetSampleSum()
+			}
+		}
+	}
+	return r
+}
+
+func (r reading) addCalls(m *dto.Metric) {
+	method, code, n := label(m, "method"), label(m, "code"), m.Counter.GetValue()
+	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Without a dot it is a page.
+		return
+	}
+	c := r.methods[method]
+	switch {
+	case m.Histogram != nil:
+		c.took = c.took.plus(1, histogramOf(m.Histogram))
+	case code == "ok" || code == "200":
+		c.ok += n
+	case code != "204": // That answers a browser which asks whether it may call.
+		c.refused += n
+	}
+	r.methods[method] = c
+}
+
+func label(m *dto.Metric, name string) string {
+	for _, l := range m.Label {
+		if l.GetName() == name {
+			return l.GetValue()
+		}
+	}
+	return ""
+}
+
+// since returns what has happened after an earlier reading. Gauges keep their values.
+func (r reading) since(before reading) reading {
+	d := read(nil, r.at)
+	d.seconds, d.gauges = max(r.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), r.gauges
+	for name, n := range r.counters {
+		d.counters[name] = n - before.counters[name]
+	}
+	for name, h := range r.spreads {
+		d.spreads[name] = h.plus(-1, before.spreads[name])
+	}
+	for name, c := range r.methods {
+		was := before.methods[name]
+		d.methods[name] = calls{c.took.plus(-1, was.took), c.ok - was.ok, c.refused - was.refused}
+	}
+	return d
+}
+
+func histogramOf(h *dto.Histogram) histogram {
+	all, below := histogram{}, uint64(0)
+	for _, b := range h.Bucket {
+		all[b.GetUpperBound()], below = float64(b.GetCumulativeCount()-below), b.GetCumulativeCount()
+	}
+	all[math.Inf(1)] += float64(h.GetSampleCount() - below)
+	return all
+}
+
+func (h histogram) plus(factor float64, other histogram) histogram {
+	sum := histogram{}
+	maps.Copy(sum, h)
+	for bound, n := range other {
+		sum[bound] += factor * n
+	}
+	return sum
+}
+
+// quantileMs estimates as Prometheus does. It returns NaN if nothing was counted.
+func (h histogram) quantileMs(q float64) float64 {
+	rank, lower := 0.0, 0.0
+	for _, n := range h {
+		rank += q * n
+	}
+	for _, upper := range slices.Sorted(maps.Keys(h)) {
+		switch n := h[upper]; {
+		case n == 0 || n < rank:
+			rank, lower = rank-n, upper
+		case math.IsInf(upper, 1):
+			return 1000 * lower
+		default:
+			return 1000 * (lower + (upper-lower)*rank/n)
+		}
+	}
+	return math.NaN()
+}

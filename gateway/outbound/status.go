@@ -1,0 +1,63 @@
+package outbound
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+)
+
+// maxRemembered bounds the attempts of a tenant that an operator can see. 50 fill two screens.
+const maxRemembered = 50
+
+// A Status says how the webhook of a tenant is.
+type Status struct {
+	Host     string    `json:"host"`     // the rest of the address may be a secret
+	Failures int       `json:"failures"` // in a row
+	Attempts []Attempt `json:"attempts"` // the latest first
+}
+
+// An Attempt says what an endpoint has answered. It has no body, because that may repeat a message.
+type Attempt struct {
+	At             time.Time `json:"at"`
+	Type           string    `json:"type"`
+	ConversationID uint64    `json:"conversation_id"`
+	Seq            uint64    `json:"seq"`
+	Status         int       `json:"status,omitempty"` // of HTTP; 0: there was no answer
+	Error          string    `json:"error,omitempty"`
+	TookMs         float64   `json:"took_ms"`
+}
+
+// Status returns how the webhook of a tenant is, if it has one.
+func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.line(t)
+	if l.endpoint == nil {
+		return s, false
+	}
+	if u, err := url.Parse(l.endpoint.url); err == nil {
+		s.Host = u.Host
+	}
+	s.Failures, s.Attempts = l.failures, append([]Attempt{}, l.attempts...)
+	slices.Reverse(s.Attempts)
+	return s, true
+}
+
+// Resume ends the pause of an endpoint that counts as down.
+func (w *Worker) Resume(t entity.Tenant) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.line(t).held = time.Time{}
+}
+
+func (w *Worker) remember(t entity.Tenant, a Attempt, err error) {
+	if a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000; err != nil {
+		a.Error = err.Error()
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.line(t)
+	l.attempts = append(l.attempts[max(0, len(l.attempts)-maxRemembered+1):], a)
+}

@@ -1,1 +1,0 @@
-import{n as e,t,y as n}from"./icons-DNLg_AwR.js";var r={VERIFIED:`verified`,STAFF:`staff`,SCAM:`warn`,FAKE:`warn`};function i({of:i}){let a=i?.mark;return a?e(`span`,{class:r[a]===`warn`?`mark bad`:`mark`,title:n.marks[a],children:[e(t,{name:r[a],small:!0}),e(`span`,{class:`sr`,children:n.marks[a]})]}):null}export{i as t};

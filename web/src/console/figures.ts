@@ -1,0 +1,69 @@
+// The figures of a server, and how they are written. What is not known is a dash, never 0.
+
+import { signal } from '@preact/signals';
+
+export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'disk_busy' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes';
+export type Figures = Partial<Record<Figure, number>>;
+export interface Point { at: string; figures: Figures }
+export interface Past { from: string; step_seconds: number; points: Point[]; marks: { at: string; what: 'start' | 'backup'; name: string; took_ms?: number }[] }
+
+export interface Report {
+  server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
+  at: string;
+  notices: { what: string; why: string; page?: string }[];
+  now: Figures;
+  budget_ms: number;
+  dead_letters: number;
+  methods: { name: string; calls: number; refused: number; p50_ms: number; p99_ms: number }[];
+  chart: Past;
+}
+
+/** report is the latest one. No page is drawn before the first. */
+export const report = signal<Report>(undefined!);
+
+export const number = (n?: number) => n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
+export const count = (n: number, what: string) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
+
+export function size(n?: number): [value: string, unit: string] {
+  const power = Math.min(4, Math.floor(Math.log10(n || 1) / 3));
+  return n === undefined ? ['–', ''] : [number(n / 1000 ** power), ['B', 'KB', 'MB', 'GB', 'TB'][power]!];
+}
+export const bytes = (n?: number) => size(n).join(' ');
+
+export function lasting(ms: number) {
+  const [length, unit] = ([[86_400_000, 'day'], [3_600_000, 'hour'], [60_000, 'minute']] as const).find(([one]) => ms >= 2 * one) ?? [];
+  return length ? count(Math.floor(ms / length), unit!) : ms < 1000 ? `${number(ms)} ms` : `${Math.round(ms / 1000)} s`;
+}
+
+function written(how: Intl.DateTimeFormatOptions) {
+  const format = new Intl.DateTimeFormat('en-GB', how);
+  return (at?: string | number) => (at ? format.format(new Date(at)) : '–');
+}
+export const moment = written({ dateStyle: 'medium', timeStyle: 'short' });
+export const instant = written({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' });
+export const minute = written({ timeStyle: 'short' });
+export const date = written({ day: 'numeric', month: 'short' });
+/** day is for times that the server has rounded to its day. */
+export const day = written({ dateStyle: 'medium', timeZone: 'UTC' });
+
+/** runs are the values of a figure, in pieces: a line ends where the server did not run, or did not know. */
+export function runs({ points, marks }: Past, figure: Figure): [at: number, value: number][][] {
+  const starts = marks.filter((m) => m.what === 'start').map((m) => Date.parse(m.at));
+  const all: [number, number][][] = [];
+  let last: number | undefined;
+  for (const p of points) {
+    const [at, value] = [Date.parse(p.at), p.figures[figure]];
+    if (value !== undefined) {
+      if (last === undefined || starts.some((s) => s >= last! && s < at)) all.push([]);
+      all.at(-1)!.push([at, value]);
+    }
+    last = value === undefined ? undefined : at;
+  }
+  return all;
+}
+
+/** roundStep is the smallest round number that is at least n. */
+export function roundStep(n: number) {
+  const power = 10 ** Math.floor(Math.log10(n || 1));
+  return [1, 2, 3, 5, 10].find((m) => m * power >= n)! * power;
+}

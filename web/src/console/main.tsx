@@ -1,0 +1,101 @@
+// The console, for whoever runs the server: a list of pages on the left, one page on the right.
+
+import { signal } from '@preact/signals';
+import { render, type ComponentType } from 'preact';
+import '../look/kith.css';
+import './console.css';
+import { Icon, Logo, type IconName } from '../look/icons.tsx';
+import { enter, leave, outside, tenant, useAsk } from './ask.ts';
+import { Conversation, Conversations, Live } from './conversations.tsx';
+import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
+import { lasting, number, report, type Report } from './figures.ts';
+import { Overview, span } from './overview.tsx';
+import { Above, doubt } from './parts.tsx';
+import { Configuration, Log } from './process.tsx';
+import { Backups, Storage } from './storage.tsx';
+import { Inspections, User, Users } from './users.tsx';
+
+interface Place { path: string; name: string; icon: IconName; All?: ComponentType; One?: ComponentType<{ id: string }>; under?: string }
+
+const places: Place[] = [
+  { path: '', name: 'Overview', icon: 'pulse' },
+  { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
+  { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
+  { path: 'live', name: 'Live', icon: 'clock', All: Live },
+  { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
+  { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
+  { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
+  { path: 'storage', name: 'Storage', icon: 'store', All: Storage, under: 'Machine' },
+  { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
+  { path: 'log', name: 'Log', icon: 'file', All: Log },
+  { path: 'inspections', name: 'Inspections', icon: 'eye', All: Inspections },
+  { path: 'configuration', name: 'Configuration', icon: 'settings', All: Configuration },
+];
+
+const address = signal('');
+
+function Console() {
+  const asked = useAsk<Report>('overview', { span: span.value });
+  if (asked.answer) report.value = asked.answer;
+  if (!report.value) return asked.failed ? <SignIn why={asked.failed} /> : null;
+  const { tenants } = report.value.server;
+  tenant.value = tenants.find((name) => name === location.search.slice(1)) ?? tenants[0]!;
+  const [, path, id] = address.value.split('/');
+  const place = places.find((p) => p.path === path) ?? places[0]!;
+  return (
+    <div class="frame console">
+      <Side at={place} silent={Boolean(asked.failed)} />
+      <main class="board scroll" key={`${tenant.value} ${address.value}`}>
+        {id && place.One ? <place.One id={new URLSearchParams(`id=${id}`).get('id')!} /> : place.All ? <place.All /> : <Overview asked={asked} />}
+      </main>
+      <Above />
+    </div>
+  );
+}
+
+function Side({ at, silent }: { at: Place; silent: boolean }) {
+  const { server, notices, dead_letters, at: now } = report.value;
+  const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
+  return (
+    <nav class="side" aria-label="Console">
+      <header class="bar"><Logo /><span class="grow"><b>Kith</b> <span class="faint">console</span></span></header>
+      {server.tenants.length > 1 && (
+        <label class="field tenant">
+          <select aria-label="Tenant" value={tenant.value} onChange={(e) => location.assign(`?${e.currentTarget.value}#/${at.path}`)}>{server.tenants.map((name) => <option>{name}</option>)}</select>
+        </label>
+      )}
+      <div class="menu scroll">
+        {places.filter((p) => p.All !== Mailbox || server.mailbox).map((p) => (
+          <>
+            {p.under && <h2>{p.under}</h2>}
+            <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}><Icon name={p.icon} /><span class="grow">{p.name}</span>{Boolean(badges[p.path]) && <span class="badge now">{number(badges[p.path])}</span>}</a>
+          </>
+        ))}
+      </div>
+      <footer class="small">
+        <span class={silent ? 'dot off' : 'dot'} />
+        <span class="grow cut"><b>{server.name}</b><br /><span class="faint">{silent ? 'does not answer' : `${server.version}, up ${lasting(Date.parse(now) - Date.parse(server.started))}`}</span></span>
+        <button class="icon" aria-label="Sign out of the console" title="Sign out" onClick={leave}><Icon name="out" /></button>
+      </footer>
+    </nav>
+  );
+}
+
+const SignIn = ({ why }: { why: string }) => (
+  <main class="nothing enter whole">
+    <Logo /><h1>Kith console</h1>
+    <p role="alert">{why}</p>
+    <p class="soft">To sign in, run this on the server’s machine, and open the link that it prints.</p>
+    <code>kith console</code>
+  </main>
+);
+
+const App = () => (outside.value === undefined ? <Console /> : <SignIn why={outside.value} />);
+
+async function go() {
+  await enter();
+  [address.value, doubt.value] = [location.hash, undefined];
+}
+
+addEventListener('hashchange', go);
+void go().then(() => render(<App />, document.getElementById('kith')!));

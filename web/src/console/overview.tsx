@@ -1,0 +1,74 @@
+// What needs the operator comes first, then the figures.
+
+import { signal, useSignal } from '@preact/signals';
+import { Icon } from '../look/icons.tsx';
+import { once, tenant, useAsk, type Asked } from './ask.ts';
+import { Chart, Spark } from './chart.tsx';
+import { bytes, number, report, size, type Figure, type Report } from './figures.ts';
+import { Card, Page, Table, Tabs } from './parts.tsx';
+import type { Tables } from './storage.tsx';
+
+export const span = signal('hour');
+
+/** few is how many tables and methods are shown at first. */
+const few = 5;
+
+export function Overview({ asked }: { asked: Asked<Report> }) {
+  return (
+    <Page title="Overview" asked={{ ...asked, answer: report.value }} tools={<Tabs all={{ hour: '1 hour', day: 'Day', month: 'Month' }} now={span.value} choose={(s) => { span.value = s; }} />}>
+      {({ notices, now, chart, at, budget_ms }) => (
+        <>
+          {notices.length > 0 && (
+            <section class="todo" aria-label="Needs you">
+              {notices.map((n) => <a href={n.page && `#/${n.page}`}><Icon name="warn" /><span class="grow"><b>{n.what}.</b> {n.why}</span>{n.page && <Icon name="next" small />}</a>)}
+            </section>
+          )}
+          <div class="figs">
+            <Fig name="Connected" figure="connected" unit="" hint="open sockets" />
+            <Fig name="Messages" figure="messages_per_second" unit="a second" hint="in the last half minute" />
+            <Fig name="Send to durable" figure="send_ms" unit="ms, p99" hint={`budget ${budget_ms} ms`} />
+            <Fig name="Free disk" figure="free_bytes" hint={`the store has ${bytes(now.store_bytes)}`} />
+          </div>
+          <Chart past={chart} until={at} />
+          <div class="figs">
+            <Fig name="Write to disk" figure="disk_ms" unit="ms, p99" hint="each message waits for one" />
+            <Fig name="Calls waiting" figure="calls_waiting" unit="" hint="accepted, not yet answered" />
+            <Fig name="Processor" figure="cores_used" unit={`of ${number(now.cores)} cores`} hint="used by this server" />
+            <Fig name="Memory" figure="memory_bytes" hint="with the store’s cache" />
+          </div>
+          <div class="pair"><Largest /><Slowest /></div>
+        </>
+      )}
+    </Page>
+  );
+}
+
+/** Without a unit a figure is in bytes. */
+function Fig({ name, figure, unit, hint }: { name: string; figure: Figure; unit?: string; hint: string }) {
+  const { now, chart } = report.value;
+  const [value, of] = unit === undefined ? size(now[figure]) : [number(now[figure]), unit];
+  return <section class="card fig"><h2>{name}</h2><p><b>{value}</b> {of}</p><span class="small faint">{hint}</span><Spark past={chart} figure={figure} /></section>;
+}
+
+function Largest() {
+  const { tables = [], counted = 1 } = useAsk<Tables>('storage', { tenant: tenant.value }, once).answer ?? {};
+  return (
+    <Card title={counted < 1 ? 'Storage by table, partly counted' : 'Storage by table'} beside={<a class="small" href="#/storage">All tables</a>}>
+      <ul class="bars">
+        {tables.slice(0, few).map((t) => <li><span class="cut"><b>{t.name}</b> <span class="faint">{t.purpose}</span></span><span class="num">{bytes(t.bytes)}</span><i style={{ width: `${(100 * t.bytes) / (tables[0]!.bytes || 1)}%` }} /></li>)}
+      </ul>
+    </Card>
+  );
+}
+
+function Slowest() {
+  const [{ methods, budget_ms }, all] = [report.value, useSignal(false)];
+  return (
+    <Card title="Slowest methods this hour" beside={methods.length > few && <button class="button little plain" onClick={() => { all.value = !all.value; }}>{all.value ? 'Fewer' : 'All methods'}</button>}>
+      <Table of="Methods" rows={all.value ? methods : methods.slice(0, few)} none={['pulse', 'Nobody has called a method yet.']} columns={[
+        ['Method', (m) => m.name], ['Calls', (m) => number(m.calls), 'num'], ['p50', (m) => number(m.p50_ms), 'num'],
+        ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{number(m.p99_ms)}</span>, 'num'], ['Refused', (m) => number(m.refused), 'num'],
+      ]} />
+    </Card>
+  );
+}
