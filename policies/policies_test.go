@@ -8,8 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	_ "kith/actors/feature" // It declares the policy keys that tables name.
+	"kith/actors/pb"
 )
 
 func policy(t *testing.T) *entity.Policy {
@@ -118,6 +121,16 @@ func TestTheFolderOfAnOperator(t *testing.T) {
 			t.Errorf("%s: %v, %v", c.name, terms, err)
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
 			t.Errorf("%s: %v, want an error with %q", c.name, err, c.want)
+		}
+	}
+}
+
+func TestMessagesThatStayAreNotPromisedToGo(t *testing.T) {
+	policy, _ := entity.Profile("dev")
+	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
+	for life, want := range map[time.Duration]string{entity.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
+		if entity.MessageLife.Set(&policy, life); LifeOf(log, &policy) != want {
+			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &policy), want)
 		}
 	}
 }

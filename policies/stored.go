@@ -104,6 +104,8 @@ func LifeOf(t *pb.Table, policy *entity.Policy) string {
 		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Such rows are deleted together, a few hours later.
 	case t.Export == messages && life != entity.Unlimited:
 		return fmt.Sprintf(forDays, (life+day-1)/day)
+	case t.Export == messages && t.Keep != "": // That time is for the changes in a log, not for its messages.
+		return withConversation
 	case kept != 0 && t.Export != "":
 		return fmt.Sprintf(afterUse, kept/day)
 	case kept != 0:
