@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"kith/gateway/auth"
+	"kith/gateway/signin"
 )
 
 // ConfigCmd creates, checks and shows configurations.
@@ -184,6 +185,9 @@ func (c Config) readFiles() error {
 			}
 		}
 		known[name] = keys
+		if _, err := signin.ReadNetworkMaps(c.Tenants[name].SignIn.NetworkMaps); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.sign_in.network_maps: %w", name, err))
+		}
 		if err != nil {
 			for line := range strings.Lines(err.Error()) {
 				errs = append(errs, fmt.Errorf("tenants.%s.keys: %s", name, strings.TrimSpace(line)))

@@ -186,7 +186,7 @@ func normal(c Config) Config {
 	}
 	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies)
 	for name, t := range c.Tenants {
-		none(&t.SignIn.PasskeyOrigins, &t.SignIn.Phone.Countries)
+		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries)
 		c.Tenants[name] = t
 	}
 	return c

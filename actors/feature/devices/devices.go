@@ -85,7 +85,7 @@ func note(tx *entity.Tx, req *pb.ConnectDeviceRequest) bool {
 		row.IssuedAt = req.IssuedAt
 	}
 	if old, known := user.Devices.Get(tx, key); known {
-		row.AddedAt, row.IssuedAt, row.Login = old.AddedAt, max(old.IssuedAt, row.IssuedAt), old.Login
+		row.AddedAt, row.IssuedAt, row.Login, row.City = old.AddedAt, max(old.IssuedAt, row.IssuedAt), old.Login, old.City
 		if req.Model == "" && req.Os == "" && req.Sdk == "" && req.App == "" { // Requests over HTTP do not describe the device.
 			row.Model, row.Os, row.Sdk, row.App = old.Model, old.Os, old.Sdk, old.App
 		}
