@@ -182,15 +182,14 @@ func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
 	if mine, others := n.Owed(name, tenant, false), n.Owed(name, tenant+1, true); len(mine) != 1 || len(others) != 0 {
 		t.Errorf("owed: %v, and to another tenant %v", mine, others)
 	}
-	o.want(t, "before")
-	for range 2 {
-		n.Owed(name, tenant, true)
-		n.settle()
-		o.want(t, "hurried", "1/1")
-	}
+	o.want(t, "before", "1/1")
+	n.Owed(name, tenant, true)
+	n.Owed(name, tenant, true)
+	n.settle()
+	o.want(t, "hurried twice", "1/1")
 	n.pass(time.Second)
 	n.settle()
-	o.want(t, "after its delay", "1/1")
+	o.want(t, "after its delay")
 }
 
 func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {

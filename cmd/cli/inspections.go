@@ -35,7 +35,7 @@ func (c *InspectionsCmd) run(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	return printTable(out, list.Inspections, "no operator has looked at people's data", "BEGUN\tOPERATOR\tTENANT\tREASON\tABOUT", func(i httpapi.Inspection) []string {
-		return []string{localTime(i.At, ""), printable(i.Operator), cmp.Or(i.Tenant, "all"), printable(i.Reason), printable(i.About)}
+	return printTable(out, list.Inspections, "no operator has looked at people's data", "BEGUN\tOPERATOR\tTENANT\tABOUT\tREASON", func(i httpapi.Inspection) []string {
+		return []string{localTime(i.At, ""), printable(i.Operator), cmp.Or(i.Tenant, "all"), cmp.Or(printable(i.About), "all"), printable(i.Reason)}
 	})
 }

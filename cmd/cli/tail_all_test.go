@@ -39,7 +39,7 @@ func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
 	if fmt.Sprint(got["type"], got["tenant"], got["by"], got["seq"], got["body"]) != "MessageSentdemoann2 <nil>" {
 		t.Errorf("as JSON it is %v", got)
 	}
-	if said := inspections(); said != "no operator has read messages\n" {
+	if said := inspections(); said != "no operator has looked at people's data\n" {
 		t.Errorf("before anybody has read, it says %q", said)
 	}
 
@@ -50,7 +50,7 @@ func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
 	}
 	s.end(t)
 	s = serve(t, dir)
-	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     ticket 4711\n") {
+	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     all    ticket 4711\n") {
 		t.Errorf("after a restart, the inspections are\n%s", said)
 	}
 }

@@ -32,8 +32,8 @@ func (f Figures) notices() (all []Notice) {
 		all = append(all, Notice{"Messages are slow: the store cannot keep up", took + "Writes wait while it sorts its files. A faster disk or a larger storage.mem_table_bytes helps.", "storage"})
 	case f[CoresUsed] > busyCores*f[Cores] && f[Cores] > 0: // Then commits seem slow, too.
 		all = append(all, Notice{"Messages are slow: the processor is busy", took + fmt.Sprintf("The server uses %.1f of %.0f cores.", f[CoresUsed], f[Cores]), ""})
-	case f[DiskMs]*commitsOfSend > f[SendMs]:
-		all = append(all, Notice{"Messages are slow: they wait for the disk", took + fmt.Sprintf("It needs up to %.0f ms to make a write durable; a good one needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskMs]), "storage"})
+	case f[DiskWorstMs]*commitsOfSend > f[SendMs]:
+		all = append(all, Notice{"Messages are slow: they wait for the disk", took + fmt.Sprintf("The disk needs up to %.0f ms to make a write durable; a good one needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskWorstMs]), "storage"})
 	default:
 		all = append(all, Notice{"Messages are slow", took + "It is neither the disk nor this server's use of the processor. Look at other programs on the machine, and at a webhook that checks messages.", "webhooks"})
 	}

@@ -20,7 +20,9 @@ export function Chart({ past, until }: { past: Past; until: string }) {
     sizes.observe(box.current!);
     return () => sizes.disconnect();
   }, []);
-  const [from, to, width] = [Date.parse(past.from), Date.parse(until), full.value - 2 * side];
+  const [to, width] = [Date.parse(until), full.value - 2 * side];
+  const least = (to - Date.parse(past.from)) / 10; // A young server fills the chart with what it has.
+  const from = Math.min(to - least, ...[...past.points, ...past.marks].map((p) => Date.parse(p.at)));
   const x = (at: number | string) => ((new Date(at).getTime() - from) / (to - from)) * width;
   const [rate, time] = (['messages_per_second', 'send_ms'] as const).map((figure) => {
     const step = roundStep(highest(past, figure) / 3);

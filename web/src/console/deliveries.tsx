@@ -37,7 +37,7 @@ interface Letter { from: string; method: string; reason: string; sent: string; p
 
 export function DeadLetters() {
   const asked = useAsk<{ total: number; letters: Letter[] }>('deadletters', undefined, once);
-  useEffect(() => { if (asked.answer) asked.again(); }, [report.value.dead_letters]);
+  useEffect(() => { if (asked.answer) asked.again(); }, [report.value.dead_letters > 0]); // Not more often: the server also searches all timers.
   const replay = () => act('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
   return (
     <Page title="Dead letters" says="Commands within the server, and events for webhooks, that could not be delivered. Mend the reason, then replay them." asked={asked}

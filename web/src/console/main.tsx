@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { render, type ComponentType } from 'preact';
+import { useEffect } from 'preact/hooks';
 import '../look/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../look/icons.tsx';
@@ -55,6 +56,7 @@ function Console() {
 
 function Side({ at, silent }: { at: Place; silent: boolean }) {
   const { server, notices, dead_letters, at: now } = report.value;
+  useEffect(() => { document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' }); }, [at]);
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
   return (
     <nav class="side" aria-label="Console">

@@ -19,7 +19,7 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
         <h1 class="grow"><bdi>{title}</bdi></h1>{tools}
         <button class="button little" onClick={() => copy().then(() => tell('Copied. Run it on the server’s machine.'), () => tell(command))}><Icon name="copy" small />Copy as curl</button>
       </header>
-      {says && <p class="says"><span>{says}</span></p>}
+      {says && <p class="lead"><span>{says}</span></p>}
       {asked.failed && <p class="strip" role="alert"><Icon name="warn" />{asked.failed}{asked.answer && ' What you see is from before.'}</p>}
       {asked.answer && children(asked.answer)}
     </>
@@ -38,8 +38,8 @@ export function Table<T>({ of, rows, columns, none }: { of: string; rows: T[]; c
   return (
     <div class="across" role="group" aria-label={of} tabIndex={0}>
       <table>
-        <thead><tr>{columns.map(([name, , kind = 'words']) => <th class={kind}>{name || <span class="sr">Action</span>}</th>)}</tr></thead>
-        <tbody>{rows.map((row) => <tr>{columns.map(([, cell, kind = 'words'], i) => (i ? <td class={kind}>{cell(row)}</td> : <th class={kind} scope="row">{cell(row)}</th>))}</tr>)}</tbody>
+        <thead><tr>{columns.map(([name, , kind = 'short']) => <th class={kind}>{name || <span class="sr">Action</span>}</th>)}</tr></thead>
+        <tbody>{rows.map((row) => <tr>{columns.map(([, cell, kind = 'short'], i) => (i ? <td class={kind}>{cell(row)}</td> : <th class={kind} scope="row">{cell(row)}</th>))}</tr>)}</tbody>
       </table>
     </div>
   );
