@@ -33,8 +33,8 @@ export class Link {
     this.state = 'cut';
     this.wasDown = true;
     for (const { near, far } of this.pairs) {
-      near.resetAndDestroy();
-      far.resetAndDestroy();
+      // A socket that is being shut down cannot be reset. Node then never closes it, and hangs at its exit.
+      for (const socket of [near, far]) socket.writableEnded ? socket.destroy() : socket.resetAndDestroy();
     }
   }
 
