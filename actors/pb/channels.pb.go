@@ -488,6 +488,7 @@ func (x *PostViews) GetViews() uint32 {
 	return 0
 }
 
+// ChannelCreated is the first event of a channel.
 type ChannelCreated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`

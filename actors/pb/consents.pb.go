@@ -543,6 +543,7 @@ func (x *ConsentEntry) GetDeviceId() string {
 	return ""
 }
 
+// ConsentGiven is sent when the user has agreed to a purpose.
 type ConsentGiven struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`

@@ -655,6 +655,7 @@ func (x *SignOutDeviceResponse) GetDeviceIds() []string {
 	return nil
 }
 
+// UserCreated is sent once, when the server creates the user.
 type UserCreated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -691,6 +692,7 @@ func (*UserCreated) Descriptor() ([]byte, []int) {
 	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{9}
 }
 
+// DeviceAdded is sent when a device is added to the user's list.
 type DeviceAdded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
@@ -759,6 +761,7 @@ func (x *DeviceAdded) GetApp() string {
 	return ""
 }
 
+// DeviceForgotten is sent when a device is removed from the user's list to make room.
 type DeviceForgotten struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The device that was removed because the list was full. It had not connected for the
@@ -805,6 +808,7 @@ func (x *DeviceForgotten) GetDeviceId() string {
 	return ""
 }
 
+// DeviceSignedOut is sent when one of the user's devices was signed out, or all but one.
 type DeviceSignedOut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // Empty: all devices except `kept_device_id`.

@@ -1899,6 +1899,7 @@ func (*DialogMentionResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
 }
 
+// DialogJoined is sent when a conversation is added to the user's dialogs or requests.
 type DialogJoined struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1967,6 +1968,7 @@ func (x *DialogJoined) GetPageOf() string {
 	return ""
 }
 
+// DialogLeft is sent when a conversation is removed from the user's dialogs.
 type DialogLeft struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2011,6 +2013,7 @@ func (x *DialogLeft) GetConversationId() uint64 {
 	return 0
 }
 
+// MessagesHidden is sent when the user has deleted messages for themselves.
 type MessagesHidden struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`

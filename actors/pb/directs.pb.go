@@ -625,6 +625,7 @@ func (*ShutDirectResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{11}
 }
 
+// DirectOpened is the first event of a direct conversation.
 type DirectOpened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`

@@ -482,6 +482,7 @@ func (x *ExportAsked) GetTimes() *ExportTimes {
 	return nil
 }
 
+// ExportStopped is sent when one of the user's devices has stopped the copy of their data.
 type ExportStopped struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device that has stopped it.

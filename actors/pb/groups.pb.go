@@ -2385,6 +2385,7 @@ func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
+// GroupCreated is the first event of a group.
 type GroupCreated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2429,6 +2430,7 @@ func (x *GroupCreated) GetName() string {
 	return ""
 }
 
+// MemberJoined is sent when somebody has become a member, unless the conversation is large.
 type MemberJoined struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `by` of the Event is the person who invited them, or the same user if they joined by
@@ -2475,6 +2477,7 @@ func (x *MemberJoined) GetUserId() string {
 	return ""
 }
 
+// MemberLeft is sent when a member has left. It is the last event that they receive.
 type MemberLeft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2519,6 +2522,7 @@ func (x *MemberLeft) GetUserId() string {
 	return ""
 }
 
+// MemberRemoved is sent when a member was removed. It is the last event that they receive.
 type MemberRemoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2563,6 +2567,7 @@ func (x *MemberRemoved) GetUserId() string {
 	return ""
 }
 
+// RoleChanged is sent when a member has another role.
 type RoleChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2820,6 +2825,7 @@ func (x *InvitationReceived) GetInvitation() *Invitation {
 	return nil
 }
 
+// InvitationEnded is sent when an invitation of the user is no longer open.
 type InvitationEnded struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`

@@ -276,7 +276,7 @@ func (x *ForwardRequest) GetToConversationId() uint64 {
 
 type ForwardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Seqs of the copies.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -896,7 +896,7 @@ func (x *EditRequest) GetContent() *Content {
 
 type EditResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the content was already the same.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2646,6 +2646,7 @@ func (x *ForwardedFrom) GetSeq() uint64 {
 	return 0
 }
 
+// MessageEdited is sent when the content of a message was replaced.
 type MessageEdited struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -2700,6 +2701,7 @@ func (x *MessageEdited) GetMessage() *MessageSent {
 	return nil
 }
 
+// MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it.
 type MessageRevoked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.

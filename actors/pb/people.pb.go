@@ -642,7 +642,7 @@ func (x *CardRequest) GetDirect() bool {
 
 type CardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Person        *PersonItem            `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
+	Person        *PersonItem            `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"` // Absent: the person does not exist.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

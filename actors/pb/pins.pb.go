@@ -83,7 +83,7 @@ func (x *PinRequest) GetSeq() uint64 {
 
 type PinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the message was already pinned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,7 +188,7 @@ func (x *UnpinRequest) GetSeq() uint64 {
 
 type UnpinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the message was not pinned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,6 +397,7 @@ func (x *PinItem) GetAt() int64 {
 	return 0
 }
 
+// Pinned is sent when a message was pinned.
 type Pinned struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -441,6 +442,7 @@ func (x *Pinned) GetSeq() uint64 {
 	return 0
 }
 
+// Unpinned is sent when a message is no longer pinned.
 type Unpinned struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message; 0: all messages were unpinned.

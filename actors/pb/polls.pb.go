@@ -405,7 +405,7 @@ func (x *ClosePollRequest) GetSeq() uint64 {
 
 type ClosePollResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the poll was already closed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1021,6 +1021,7 @@ func (x *PollVoted) GetSeq() uint64 {
 	return 0
 }
 
+// PollClosed is sent when a poll takes no more votes.
 type PollClosed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the poll's message.

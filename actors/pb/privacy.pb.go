@@ -1077,6 +1077,7 @@ func (x *PersonBlocked) GetUserId() string {
 	return ""
 }
 
+// PersonUnblocked is sent to the user's own devices when they have unblocked somebody.
 type PersonUnblocked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`

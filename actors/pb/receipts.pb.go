@@ -482,7 +482,7 @@ func (*SharingRequest) Descriptor() ([]byte, []int) {
 
 type SharingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
+	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"` // The default is true.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

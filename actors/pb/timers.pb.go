@@ -885,6 +885,7 @@ func (*SendScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{16}
 }
 
+// AutoDeleteChanged is sent when the time after which new messages are deleted has changed.
 type AutoDeleteChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // 0: messages are not deleted.

@@ -34,21 +34,25 @@ export interface Methods {
    * mistake is corrected by the app's own accounts, with the claim.
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
+  /** Get returns what the server knows about the caller's age. */
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
   /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
+  /** Get returns the state of a user's account. */
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
    * Suspend disconnects somebody and keeps them out. They can still get a copy of their data, and
    * delete it.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
+  /** Reinstate ends the suspension of a user. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
    * Token returns an access token for a user, in tenants with `accounts = "kith"`. If they have no
    * credentials, whoever has the token can add the first one: it is an invitation, or a way back in.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /** Create creates a channel, whose owner is the caller. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. Only admins may do this. */
   'Channels.Change': [ChangeChannelRequest, ChangeChannelResponse];
@@ -56,7 +60,9 @@ export interface Methods {
   'Channels.View': [ViewRequest, ViewResponse];
   /** Views returns the number of people who have viewed each post. */
   'Channels.Views': [ViewsRequest, ViewsResponse];
+  /** Give records that the caller agrees to a purpose. */
   'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
+  /** Withdraw takes a consent back. The data that was stored for its purpose is deleted. */
   'Consents.Withdraw': [WithdrawConsentRequest, WithdrawConsentResponse];
   /** List returns all purposes of this server, also those to which the caller never agreed. */
   'Consents.List': [ListConsentsRequest, ListConsentsResponse];
@@ -64,7 +70,9 @@ export interface Methods {
   'Consents.History': [ConsentHistoryRequest, ConsentHistoryResponse];
   /** Save adds a person to the caller's contacts, or gives them another name. */
   'Contacts.Save': [SaveContactRequest, SaveContactResponse];
+  /** Remove removes a person from the caller's contacts. */
   'Contacts.Remove': [RemoveContactRequest, RemoveContactResponse];
+  /** List returns a page of the caller's contacts. */
   'Contacts.List': [ListContactsRequest, ListContactsResponse];
   /**
    * Import finds out which of the people in a phone's address book are here. It needs the
@@ -85,6 +93,7 @@ export interface Methods {
    * those that the caller has saved under another name. Withdrawing the consent does the same.
    */
   'Contacts.Forget': [ForgetContactsRequest, ForgetContactsResponse];
+  /** List returns the devices on which the caller is signed in. */
   'Devices.List': [ListDevicesRequest, ListDevicesResponse];
   /**
    * SignOut closes the connections of one device, or of all devices except the calling one,
@@ -149,15 +158,20 @@ export interface Methods {
   'Dialogs.List': [ListDialogsRequest, ListDialogsResponse];
   /** Sync returns everything that has changed since a device was last connected, in pages. */
   'Dialogs.Sync': [SyncRequest, SyncResponse];
+  /** SetPinned pins a dialog to the top of the caller's list, moves it there, or unpins it. */
   'Dialogs.SetPinned': [SetPinnedRequest, SetPinnedResponse];
+  /** SetMuted mutes a dialog for the caller until a time, or unmutes it. */
   'Dialogs.SetMuted': [SetMutedRequest, SetMutedResponse];
+  /** SetArchived moves a dialog into the caller's archive, or out of it. */
   'Dialogs.SetArchived': [SetArchivedRequest, SetArchivedResponse];
   /**
    * SetHidden hides a dialog from the caller's own list, until they ask for the hidden ones. This
    * helps against somebody who looks at the screen, and against nothing else.
    */
   'Dialogs.SetHidden': [SetHiddenRequest, SetHiddenResponse];
+  /** SetDraft saves what the caller has begun to write, for all their devices. */
   'Dialogs.SetDraft': [SetDraftRequest, SetDraftResponse];
+  /** MarkUnread marks a dialog as unread for the caller, or removes this mark. */
   'Dialogs.MarkUnread': [MarkUnreadRequest, MarkUnreadResponse];
   /**
    * Open returns the direct conversation of the caller and another user. It creates the
@@ -201,6 +215,7 @@ export interface Methods {
   'Friends.SetRules': [SetFriendRulesRequest, SetFriendRulesResponse];
   /** Ask sends a request to somebody. If they have sent one to the caller, it is accepted instead. */
   'Friends.Ask': [AskFriendRequest, AskFriendResponse];
+  /** Accept accepts a person's request, which makes them and the caller friends. */
   'Friends.Accept': [AcceptFriendRequest, AcceptFriendResponse];
   /** Decline deletes a request. Until it would have ended, the same person cannot send another. */
   'Friends.Decline': [DeclineFriendRequest, DeclineFriendResponse];
@@ -208,10 +223,13 @@ export interface Methods {
   'Friends.Withdraw': [WithdrawFriendRequest, WithdrawFriendResponse];
   /** Remove ends a friendship for both. */
   'Friends.Remove': [RemoveFriendRequest, RemoveFriendResponse];
+  /** List returns a page of the caller's friends. */
   'Friends.List': [ListFriendsRequest, ListFriendsResponse];
   /** Requests lists the requests that the caller has received and sent. */
   'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
+  /** Create creates a group, whose owner is the caller. */
   'Groups.Create': [CreateGroupRequest, CreateGroupResponse];
+  /** Get returns the name and the settings of a group or a channel. */
   'Groups.Get': [GetGroupRequest, GetGroupResponse];
   /** Members lists the members of the conversation. */
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
@@ -220,7 +238,9 @@ export interface Methods {
    * may add them. The caller needs the role in the permission `invite`.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
+  /** InviteAll invites the members of another conversation. */
   'Groups.InviteAll': [InviteAllRequest, InviteAllResponse];
+  /** Join makes the caller a member of a group or a channel that is open or has invited them. */
   'Groups.Join': [JoinRequest, JoinResponse];
   /**
    * Invitations lists the invitations that the caller has received. They accept one with Join,
@@ -248,6 +268,7 @@ export interface Methods {
   'Groups.Unban': [UnbanRequest, UnbanResponse];
   /** SetRole changes the role of a member. Only the owner may do this. */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
+  /** Change changes the name, the announcement or the rules of a group. */
   'Groups.Change': [ChangeGroupRequest, ChangeGroupResponse];
   /** Dissolve ends the conversation. Only the owner may do this. */
   'Groups.Dissolve': [DissolveRequest, DissolveResponse];
@@ -260,6 +281,7 @@ export interface Methods {
    * known as an adult, and their account must not be used on a device of the minor.
    */
   'Guardians.Accept': [AcceptGuardianRequest, AcceptGuardianResponse];
+  /** List returns who is the caller's guardian, and whose guardian the caller is. */
   'Guardians.List': [ListGuardiansRequest, ListGuardiansResponse];
   /**
    * Allow replaces the purposes for which a minor's data may be used. Other consents of the minor
@@ -310,7 +332,9 @@ export interface Methods {
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
   /** Pin pins a message. The caller needs the role in the conversation's permission `pin`. */
   'Pins.Pin': [PinRequest, PinResponse];
+  /** Unpin unpins one message, or all of them. */
   'Pins.Unpin': [UnpinRequest, UnpinResponse];
+  /** List returns the pinned messages that the caller may see. */
   'Pins.List': [ListPinsRequest, ListPinsResponse];
   /** Create sends a poll. The caller needs the role in the conversation's permission `send`. */
   'Polls.Create': [CreatePollRequest, CreatePollResponse];
@@ -345,9 +369,11 @@ export interface Methods {
    * readable for both.
    */
   'Privacy.Block': [BlockRequest, BlockResponse];
+  /** Unblock ends the caller's block of a person. */
   'Privacy.Unblock': [UnblockRequest, UnblockResponse];
   /** Blocked lists the people whom the caller has blocked. */
   'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
+  /** Change changes the caller's name, picture, bio or gender. */
   'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
   /**
    * ClaimName gives a username to the caller. It is refused if somebody else has this
@@ -358,6 +384,7 @@ export interface Methods {
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
   /** Find returns the user who has a username. */
   'Profiles.Find': [FindNameRequest, FindNameResponse];
+  /** React sets the caller's reactions to a message. */
   'Reactions.React': [ReactRequest, ReactResponse];
   /** List returns the number of reactions to messages, and the caller's own reactions. */
   'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
@@ -395,6 +422,7 @@ export interface Methods {
    * token signs the device out.
    */
   'SignIn.Refresh': [RefreshRequest, RefreshResponse];
+  /** List returns the ways in which the caller can sign in. */
   'Credentials.List': [ListCredentialsRequest, ListCredentialsResponse];
   /**
    * Confirm proves again who uses this device: with the second factor if there is one, and otherwise
@@ -405,6 +433,7 @@ export interface Methods {
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
+  /** SetPassword sets the caller's password, or their second password. */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
   /** Remove is refused for the last way to sign in. */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
@@ -416,6 +445,7 @@ export interface Methods {
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
   /** Log returns what has happened to the account, the latest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
+  /** Get returns the texts that people accept on this server. */
   'Terms.Get': [GetTermsRequest, GetTermsResponse];
   /**
    * Accept records that the caller has accepted the current version. Consents.History returns
@@ -434,7 +464,9 @@ export interface Methods {
    * messages then. The caller needs the role in the permission `send`.
    */
   'Timers.Schedule': [ScheduleRequest, ScheduleResponse];
+  /** ChangeScheduled changes the content or the time of a scheduled message, or sends it now. */
   'Timers.ChangeScheduled': [ChangeScheduledRequest, ChangeScheduledResponse];
+  /** CancelScheduled deletes a scheduled message before it is sent. */
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled lists the scheduled messages of the caller. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
@@ -701,6 +733,7 @@ export interface ExportAsked {
   times?: ExportTimes;
 }
 
+/** ExportStopped is sent when one of the user's devices has stopped the copy of their data. */
 export interface ExportStopped {
   /** The device that has stopped it. */
   device_id?: string;
@@ -914,6 +947,7 @@ export interface PostViews {
   views?: number;
 }
 
+/** ChannelCreated is the first event of a channel. */
 export interface ChannelCreated {
   name?: string;
 }
@@ -998,6 +1032,7 @@ export interface ConsentEntry {
   device_id?: string;
 }
 
+/** ConsentGiven is sent when the user has agreed to a purpose. */
 export interface ConsentGiven {
   purpose?: string;
 }
@@ -1217,8 +1252,10 @@ export interface SignOutDeviceResponse {
   device_ids?: string[];
 }
 
+/** UserCreated is sent once, when the server creates the user. */
 export type UserCreated = Record<string, never>;
 
+/** DeviceAdded is sent when a device is added to the user's list. */
 export interface DeviceAdded {
   device_id?: string;
   model?: string;
@@ -1226,6 +1263,7 @@ export interface DeviceAdded {
   app?: string;
 }
 
+/** DeviceForgotten is sent when a device is removed from the user's list to make room. */
 export interface DeviceForgotten {
   /**
    * The device that was removed because the list was full. It had not connected for the
@@ -1234,6 +1272,7 @@ export interface DeviceForgotten {
   device_id?: string;
 }
 
+/** DeviceSignedOut is sent when one of the user's devices was signed out, or all but one. */
 export interface DeviceSignedOut {
   /** Empty: all devices except `kept_device_id`. */
   device_id?: string;
@@ -1299,6 +1338,7 @@ export interface ForwardRequest {
 }
 
 export interface ForwardResponse {
+  /** Seqs of the copies. */
   seqs?: number[];
 }
 
@@ -1310,6 +1350,7 @@ export interface EditRequest {
 }
 
 export interface EditResponse {
+  /** Seq of the change; 0: the content was already the same. */
   seq?: number;
 }
 
@@ -1520,6 +1561,7 @@ export interface MessageSent {
   system?: boolean;
 }
 
+/** MessageEdited is sent when the content of a message was replaced. */
 export interface MessageEdited {
   /** Seq of the message. */
   seq?: number;
@@ -1530,6 +1572,7 @@ export interface MessageEdited {
   message?: MessageSent;
 }
 
+/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
 export interface MessageRevoked {
   /** Seq of the message. */
   seq?: number;
@@ -1721,6 +1764,7 @@ export type SetSharingResponse = Record<string, never>;
 export type SharingRequest = Record<string, never>;
 
 export interface SharingResponse {
+  /** The default is true. */
   on?: boolean;
 }
 
@@ -2027,6 +2071,7 @@ export interface MarkUnreadRequest {
 
 export type MarkUnreadResponse = Record<string, never>;
 
+/** DialogJoined is sent when a conversation is added to the user's dialogs or requests. */
 export interface DialogJoined {
   conversation_id?: number;
   peer?: string;
@@ -2036,10 +2081,12 @@ export interface DialogJoined {
   page_of?: string;
 }
 
+/** DialogLeft is sent when a conversation is removed from the user's dialogs. */
 export interface DialogLeft {
   conversation_id?: number;
 }
 
+/** MessagesHidden is sent when the user has deleted messages for themselves. */
 export interface MessagesHidden {
   conversation_id?: number;
   seqs?: number[];
@@ -2103,6 +2150,7 @@ export interface ClearDirectResponse {
   seq?: number;
 }
 
+/** DirectOpened is the first event of a direct conversation. */
 export interface DirectOpened {
   user_ids?: string[];
 }
@@ -2496,10 +2544,12 @@ export interface DissolveRequest {
 
 export type DissolveResponse = Record<string, never>;
 
+/** GroupCreated is the first event of a group. */
 export interface GroupCreated {
   name?: string;
 }
 
+/** MemberJoined is sent when somebody has become a member, unless the conversation is large. */
 export interface MemberJoined {
   /**
    * `by` of the Event is the person who invited them, or the same user if they joined by
@@ -2508,14 +2558,17 @@ export interface MemberJoined {
   user_id?: string;
 }
 
+/** MemberLeft is sent when a member has left. It is the last event that they receive. */
 export interface MemberLeft {
   user_id?: string;
 }
 
+/** MemberRemoved is sent when a member was removed. It is the last event that they receive. */
 export interface MemberRemoved {
   user_id?: string;
 }
 
+/** RoleChanged is sent when a member has another role. */
 export interface RoleChanged {
   user_id?: string;
   role?: Role;
@@ -2546,6 +2599,7 @@ export interface InvitationReceived {
   invitation?: Invitation;
 }
 
+/** InvitationEnded is sent when an invitation of the user is no longer open. */
 export interface InvitationEnded {
   conversation_id?: number;
 }
@@ -2799,6 +2853,7 @@ export interface PinRequest {
 }
 
 export interface PinResponse {
+  /** Seq of the change; 0: the message was already pinned. */
   seq?: number;
 }
 
@@ -2810,6 +2865,7 @@ export interface UnpinRequest {
 }
 
 export interface UnpinResponse {
+  /** Seq of the change; 0: the message was not pinned. */
   seq?: number;
 }
 
@@ -2838,11 +2894,13 @@ export interface PinItem {
   at?: number;
 }
 
+/** Pinned is sent when a message was pinned. */
 export interface Pinned {
   /** Seq of the message. */
   seq?: number;
 }
 
+/** Unpinned is sent when a message is no longer pinned. */
 export interface Unpinned {
   /** Seq of the message; 0: all messages were unpinned. */
   seq?: number;
@@ -2908,6 +2966,7 @@ export interface ClosePollRequest {
 }
 
 export interface ClosePollResponse {
+  /** Seq of the change; 0: the poll was already closed. */
   seq?: number;
 }
 
@@ -2979,6 +3038,7 @@ export interface PollVoted {
   seq?: number;
 }
 
+/** PollClosed is sent when a poll takes no more votes. */
 export interface PollClosed {
   /** Seq of the poll's message. */
   seq?: number;
@@ -3116,6 +3176,7 @@ export interface PersonBlocked {
   user_id?: string;
 }
 
+/** PersonUnblocked is sent to the user's own devices when they have unblocked somebody. */
 export interface PersonUnblocked {
   user_id?: string;
 }
@@ -3761,6 +3822,7 @@ export interface ScheduledItem {
   at?: number;
 }
 
+/** AutoDeleteChanged is sent when the time after which new messages are deleted has changed. */
 export interface AutoDeleteChanged {
   /** 0: messages are not deleted. */
   seconds?: number;

@@ -84,7 +84,7 @@ func (x *AddRequest) GetText() string {
 
 type AddResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Names it from now on.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -399,6 +399,7 @@ func (*TodoAdded) Descriptor() ([]byte, []int) {
 	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{7}
 }
 
+// TodoFinished is sent when a todo was taken off the list.
 type TodoFinished struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
