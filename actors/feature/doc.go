@@ -55,6 +55,8 @@
 //     A field that says what somebody else has decided needs [(withheld) = true].
 //   - Numbers are permanent. Use the next free block of 16 for events and of 8 for tables.
 //     actors/pb/testdata/numbers.golden lists the numbers in use.
+//   - Each method for clients and each event has a comment, which /docs shows. Their events, refusals
+//     and limits are read from your Go code: run `make generate` again when it changes.
 //   - since is the value of entity.Contract: 1 until the first release.
 //
 // Then run `make generate`, and accept the new numbers with `go test ./actors/pb -rewrite`.

@@ -1,5 +1,6 @@
 // Generate generates Go code from every .proto file of the repository, in actors/pb or, if
-// go_package says so, next to the source. It also generates the types of the web client.
+// go_package says so, next to the source. It also generates the types of the web client, and
+// what the API reference says about each method, for which it reads the handlers.
 //
 // It needs only Go. The compiler (protocompile) and the plugins (protoc-gen-go and
 // protoc-gen-go-vtproto) are libraries, so go.sum fixes everything that affects the
@@ -41,6 +42,9 @@ func run(root string, check bool) error {
 	}
 	fresh, err := runPlugins(request)
 	if err != nil {
+		return err
+	}
+	if err := addFacts(root, request, fresh); err != nil {
 		return err
 	}
 	drift, err := compare(root, fresh)

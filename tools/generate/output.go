@@ -37,12 +37,13 @@ func compare(root string, fresh map[string][]byte) (drift, error) {
 		}
 	}
 	present, err := find(root, generatedSuffix)
-	for _, name := range present {
+	facts, other := find(root, factsSuffix)
+	for _, name := range slices.Concat(present, facts) {
 		if _, ok := fresh[name]; !ok {
 			d.superfluous = append(d.superfluous, name)
 		}
 	}
-	return d, err
+	return d, errors.Join(err, other)
 }
 
 // err returns an error that lists the files that are out of date, or nil.
