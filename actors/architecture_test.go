@@ -61,6 +61,7 @@ var imports = map[string]string{
 	"gateway/tlsloop":          "",
 	"geo":                      "",
 	"web":                      "",
+	"docs":                     "actors/entity actors/pb web",
 	"policies":                 "actors/entity actors/pb",
 	"archive":                  "actors/user actors/entity actors/pb gateway/wire policies",
 	".":                        "actors/entity cmd", // The package that the main of a server calls.

@@ -62,6 +62,8 @@ type Config struct {
 	Origins []string `koanf:"origins"`
 	// Web turns on the web client, at the address for HTTP. Default true.
 	Web bool `koanf:"web"`
+	// Docs turns on the API reference and the guides: /docs, /openapi.json and /llms.txt. Default true.
+	Docs bool `koanf:"docs"`
 	// MaxConnections bounds open WebSockets and raw TCP connections together. Default 10,000,
 	// or one for each 64 KiB of memory if that is less. The limit of open files
 	// (RLIMIT_NOFILE) must be large enough for these, for http.max_conns, for the store and
@@ -220,6 +222,7 @@ func Default() Config {
 		Tenants: map[string]Tenant{demoTenant: {Profile: demoProfile, Policy: policy}},
 
 		Web:                      true,
+		Docs:                     true,
 		MaxConnections:           10_000,
 		MaxConnectionsPerAddress: 200,
 		MaxUnauthenticated:       3000,

@@ -193,7 +193,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: n.host, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
-		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant,
+		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry),
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)

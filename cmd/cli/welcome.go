@@ -19,6 +19,7 @@ type welcome struct {
 	Internal  string `json:"internal"`
 
 	operator string // the socket
+	docs     string
 }
 
 // welcome says that the node is ready: to a person with addresses to open in a browser, to
@@ -33,6 +34,9 @@ func (c *ServeCmd) welcome(out io.Writer, n *node) error {
 	if addr := n.socket.Addr(socket.Stream); addr != nil {
 		w.TCP = n.config.urlOf("tcp", addr.String())
 	}
+	if n.config.Docs {
+		w.docs = "\nThe API and a guide to your first app: " + w.HTTP + "/docs\n"
+	}
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
 	}
@@ -44,7 +48,7 @@ func (c *ServeCmd) welcome(out io.Writer, n *node) error {
 		links += "\nOr sign up at " + n.signInURL() + " with any address; its code appears here.\n"
 	}
 	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n"+
-		"More people: kith token NAME --link. Programs: kith examples. Ctrl-C stops it.\n", links)
+		"More people: kith token NAME --link. Programs: kith examples. Ctrl-C stops it.\n", links+w.docs)
 	return err
 }
 
@@ -61,6 +65,6 @@ Kith %s is ready.
   HTTP        %s
   Internal    %s   (/healthz /readyz /version)
   Operator    %s   (and /metrics /debug/pprof/)
-`, version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator)
+%s`, version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
 	return err
 }

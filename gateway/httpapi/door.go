@@ -19,7 +19,7 @@ import (
 	"kith/gateway/limit"
 )
 
-// Deps are the dependencies of a Door. All of them but the last two are required.
+// Deps are the dependencies of a Door. All of them but the last three are required.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter Submitter
@@ -34,6 +34,7 @@ type Deps struct {
 	Log       *slog.Logger
 	Page      fs.FS    // the files of the web client, by path; nil: there is none
 	Exporter  Exporter // nil: people cannot download their data
+	Docs      Docs     // nil: there is no documentation
 }
 
 // A Door is the HTTP server of the API.
@@ -56,6 +57,8 @@ type Door struct {
 	routes        map[string]*route // by path
 	exports       exports
 	leads         sync.Map // *route by path; see Lead
+	docs          Docs
+	documents     sync.Map // *route by path; see documenting
 	nowhere       *route   // for requests that match no route
 	chain         step
 	server        *server
@@ -68,7 +71,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	d := &Door{
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
-		desk: deps.Desk, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
+		docs: deps.Docs, desk: deps.Desk, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
 		requests: deps.Requests, registrations: limit.NewRecent[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if d.connect == nil {

@@ -141,6 +141,9 @@ func (d *Door) routed(x *exchange) *problem {
 		r = d.leading(path)
 	}
 	if r == nil {
+		r = d.documenting(path)
+	}
+	if r == nil {
 		return refuse(entity.Unsupported, "there is nothing at this path; GET /v1/ lists the methods")
 	}
 	x.route = r

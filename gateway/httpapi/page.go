@@ -51,8 +51,10 @@ var pageTypes = map[string]string{
 	".jpg":         "image/jpeg",
 	".js":          "text/javascript; charset=utf-8",
 	".json":        "application/json",
+	".md":          "text/markdown; charset=utf-8",
 	".png":         "image/png",
 	".svg":         "image/svg+xml",
+	".tgz":         "application/gzip",
 	".txt":         "text/plain; charset=utf-8",
 	".wasm":        "application/wasm",
 	".webmanifest": "application/manifest+json",
@@ -91,17 +93,12 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 		if err != nil {
 			return err
 		}
-		sum := sha256.Sum256(body)
-		f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", tag: fmt.Sprintf(`W/"%x"`, sum[:8]), plain: body}
+		f := newPageFile(name, body)
 		if f.kind == "" {
 			return fmt.Errorf("the media type of %s is unknown", name)
 		}
 		if strings.HasPrefix(name, hashedFiles) {
 			f.cache = forever
-		}
-		f.codings = []coding{
-			{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
-			{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
 		}
 		if name == indexFile {
 			name = ""
@@ -109,6 +106,16 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 		add(name, f)
 		return nil
 	})
+}
+
+func newPageFile(name string, body []byte) *pageFile {
+	sum := sha256.Sum256(body)
+	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", tag: fmt.Sprintf(`W/"%x"`, sum[:8]), plain: body}
+	f.codings = []coding{
+		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
+		{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
+	}
+	return f
 }
 
 // serve responds with the file, or with 304 if the browser already has it.

@@ -8,7 +8,7 @@ export type Method = keyof Methods;
 export type Request<M extends Method> = Methods[M][0];
 export type Reply<M extends Method> = Methods[M][1];
 
-/** The server's codes (README), by their numbers on the socket. */
+/** The server's codes (docs/calls.md), by their numbers on the socket. */
 const codes: Record<number, string> = {
   100: 'internal', 101: 'unauthorized', 103: 'denied', 104: 'unsupported', 107: 'invalid', 109: 'unauthorized',
   111: 'exhausted', 404: 'not_found', 409: 'conflict', 410: 'expired', 413: 'too_large', 500: 'damaged', 503: 'overloaded', 504: 'unknown',

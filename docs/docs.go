@@ -1,0 +1,132 @@
+// Package docs makes the documentation that a server shows: the API reference, the guides in this
+// folder, /openapi.json and /llms.txt.
+//
+// The reference joins the methods and the policy of the running server with the comments and effects
+// that `make generate` writes into facts/. Each page is written as Markdown, and served as that and as
+// HTML. A block of code in a guide that names a file is run by test/docs.
+package docs
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"embed"
+	"fmt"
+	"path"
+	"strings"
+	"sync"
+
+	"kith/actors/entity"
+	"kith/web"
+)
+
+const (
+	home        = "/docs"
+	openAPIPath = "/openapi.json"
+	llmsPath    = "/llms.txt"
+)
+
+//go:embed *.md facts look
+var embedded embed.FS
+
+// A Server is what the documentation describes.
+type Server struct {
+	Registry    *entity.Registry
+	Policies    []*entity.Policy // of all tenants
+	Development bool             // its data is not real, so commands can be tried without a warning
+}
+
+// Files returns a function that finds the file at a path: see httpapi.Docs. Nothing is read or made
+// before somebody asks for it.
+func Files(s Server) func(path string) (name string, body func() []byte) {
+	files := sync.OnceValue(func() map[string]func() []byte { return newSite(s).files() })
+	return func(at string) (string, func() []byte) {
+		if !strings.HasPrefix(at, home) && at != openAPIPath && at != llmsPath {
+			return "", nil
+		}
+		if at == home || at == home+"/" {
+			at = home + "/index"
+		}
+		if body := files()[at+".html"]; body != nil {
+			return at + ".html", body
+		}
+		if path.Ext(at) == ".html" {
+			return "", nil // A page has one address.
+		}
+		return at, files()[at]
+	}
+}
+
+// A page is one page of the documentation.
+type page struct {
+	Name, Title, About string
+	text               func() string // Markdown
+	Method             *method       // nil for other pages
+}
+
+// pages returns the pages that are not about one method.
+func (s *site) pages() []page {
+	guide := func(name, about string) page {
+		text := string(read(name + ".md"))
+		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
+		return page{Name: name, Title: title, About: about, text: func() string { return text }}
+	}
+	return []page{
+		guide("guide", "From an empty folder to a chat on a phone."),
+		guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
+		guide("sync", "How a client misses nothing, however long it was away."),
+		guide("client", "What goes over the socket, for those without an SDK."),
+		{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
+		{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
+		{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},
+	}
+}
+
+func (s *site) files() map[string]func() []byte {
+	files := map[string]func() []byte{
+		openAPIPath:              s.openAPI,
+		llmsPath:                 s.llms,
+		home + "/kith-types.tgz": typesPackage,
+		home + "/kith.svg":       func() []byte { return []byte(web.Logo) },
+		home + "/docs.css":       func() []byte { return append([]byte(web.Look), read("look/docs.css")...) },
+		home + "/docs.js":        func() []byte { return read("look/docs.js") },
+	}
+	pages := append(s.pages(), page{Name: "index", Title: "Build on Kith", text: s.indexPage})
+	for _, m := range s.methods {
+		pages = append(pages, page{Name: m.Name, Title: m.Name, Method: m, text: func() string { return s.methodPage(m) }})
+	}
+	for _, p := range pages {
+		files[home+"/"+p.Name+".html"] = func() []byte { return s.html(p) }
+		files[home+"/"+p.Name+".md"] = func() []byte { return []byte(p.text()) }
+	}
+	return files
+}
+
+// typesPackage returns a package for npm with the web client's own file of types.
+func typesPackage() []byte {
+	manifest := fmt.Sprintf(`{"name": "kith-types", "version": "0.%d.0", "license": "Apache-2.0", "type": "module", "types": "index.d.ts"}`, entity.Contract)
+	var b bytes.Buffer
+	zipped := gzip.NewWriter(&b)
+	w := tar.NewWriter(zipped)
+	for _, file := range [][2]string{{"package.json", manifest}, {"index.d.ts", web.Types}} {
+		check(w.WriteHeader(&tar.Header{Name: "package/" + file[0], Mode: 0o644, Size: int64(len(file[1]))}))
+		must(w.Write([]byte(file[1])))
+	}
+	check(w.Close())
+	check(zipped.Close())
+	return b.Bytes()
+}
+
+func read(name string) []byte { return must(embedded.ReadFile(name)) }
+
+// check is for errors that are not possible: all input is embedded, and all output is in memory.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}

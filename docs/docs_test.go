@@ -1,0 +1,176 @@
+package docs
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/gateway/wire"
+	"kith/servers/example/todos"
+)
+
+// example returns the server of servers/example, with a tenant for each profile.
+func example(profiles ...string) Server {
+	s := Server{Registry: must(entity.New(append(slices.Clone(feature.All), todos.Feature)...))}
+	for _, name := range profiles {
+		p, _ := entity.Profile(name)
+		s.Policies = append(s.Policies, &p)
+	}
+	return s
+}
+
+// says checks that a file has all the words, except those that begin with "!".
+func says(t *testing.T, s Server, path string, words ...string) {
+	t.Helper()
+	_, body := Files(s)(path)
+	got := string(body())
+	for _, word := range words {
+		if word, absent := strings.CutPrefix(word, "!"); strings.Contains(got, word) == absent {
+			t.Errorf("%s has %q: %v, want %v", path, word, absent, !absent)
+		}
+	}
+}
+
+func TestEveryMethodAndEventHasAComment(t *testing.T) {
+	s := newSite(example())
+	for _, m := range s.methods {
+		if s.comment(m.rpc) == "" || s.comment(m.rpc.Parent()) == "" {
+			t.Errorf("%s or its service has no comment; write one, and run make generate", m.Name)
+		}
+	}
+	for name, d := range s.events {
+		if s.comment(d) == "" {
+			t.Errorf("the event %s has no comment; write one, and run make generate", name)
+		}
+	}
+}
+
+// The scripts have the real outcomes of calls. If this fails after `make generate`, then
+// tools/generate/effects.go cannot follow the way in which a handler is written.
+func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {
+	methods, checked := map[string]*method{}, map[string]int{}
+	for _, m := range newSite(example()).methods {
+		methods[m.Name] = m
+	}
+	for _, file := range append(must(filepath.Glob("../actors/feature/*/*.txt")), "../servers/example/todos/todos.txt") {
+		held := false // The tells of an earlier call are shown below this one.
+		for paragraph := range strings.SplitSeq(string(must(os.ReadFile(file))), "\n\n") {
+			call, outcome, _ := strings.Cut(paragraph, "\n----\n")
+			for strings.HasPrefix(call, "#") {
+				_, call, _ = strings.Cut(call, "\n")
+			}
+			words := strings.Fields(call)
+			if len(words) < 2 || methods[words[1]] == nil {
+				continue
+			}
+			outcome, _, _ = strings.Cut(outcome, "\ntimer ")
+			for line := range strings.SplitSeq(outcome, "\n") {
+				kind, listed := lists(methods[words[1]], file, line)
+				if checked[kind]++; !listed && !(held && kind == "later") {
+					t.Errorf("%s: the reference of %s lacks %q", file, words[1], line)
+				}
+			}
+			held = slices.Contains(words, "hold")
+		}
+	}
+	if min(checked["event"], checked["later"], checked["refusal"]) < 100 {
+		t.Errorf("checked %v, want hundreds of each: has the format of scripts changed?", checked)
+	}
+}
+
+var (
+	placeholder = regexp.MustCompile(`…|\\\{\w+\\\}`)
+	// common matches what the kernel refuses for any method, before its handler runs.
+	common = regexp.MustCompile(`request_id (was used for|must be at most)|needs a request_id: what|must be a number from 1 to 2|is not a \w+ id$|header Kith-User`)
+)
+
+// lists reports whether the reference of a method has a line of a script's outcome.
+func lists(m *method, file, line string) (kind string, listed bool) {
+	words := strings.Fields(line)
+	if refusal, ok := strings.CutPrefix(line, "refused "); ok && !common.MatchString(line) {
+		return "refusal", slices.ContainsFunc(m.Refusals, func(r string) bool {
+			if strings.HasSuffix(r, ": …") && filepath.Base(file) != "webhooks.txt" {
+				return false // It is for the reasons that an app's own server gives, and would match everything.
+			}
+			return must(regexp.MatchString("^"+placeholder.ReplaceAllString(regexp.QuoteMeta(r), ".*")+"$", refusal))
+		})
+	}
+	switch {
+	case len(words) < 3 || words[0] != "event" && words[0] != "signal":
+		return "", true
+	case line[0] == ' ':
+		return "later", slices.Contains(m.Events, words[2]) || slices.Contains(m.Later, words[2])
+	}
+	return "event", slices.Contains(m.Events, words[2])
+}
+
+func TestAMethodHasOnlyItsOwnEffects(t *testing.T) {
+	s := example("baba")
+	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`MessageSent`", "!revoke_window")
+	says(t, s, "/docs/SignIn.Refresh.md", "there is no valid refresh token", "!AccountErased", "!passkey")
+}
+
+func TestAFeatureOfOnesOwnIsInTheReferenceOfItsServerOnly(t *testing.T) {
+	s := example("dev")
+	says(t, s, "/docs/Todos.Add.md", "Puts something", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
+	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "a text must not be empty")
+	says(t, s, openAPIPath, "/v1/Todos.Add", "ExampleTodosTodoAddedEvent")
+	s.Registry = must(entity.New(feature.All...))
+	says(t, s, "/docs/Messages.Send.md", "!todo")
+	says(t, s, openAPIPath, "!Todo")
+}
+
+func TestStrangersSeeOnlyLimitsThatClientsNeedAndAllTenantsHave(t *testing.T) {
+	says(t, example("baba"), "/docs/limits.md", "`revoke_window_direct` | **2 min**",
+		"!codes_per_day", "!least_age", "!max_contact_lookups", "!silent_refusals", "!`checked`")
+	says(t, example("baba", "kaliu"), "/docs/limits.md", "`revoke_window_direct` | **depends on the app**", "`edit_window` | **2 d**")
+	says(t, example("kaliu", "easemob"), "/docs/Messages.Send.md", "!4096", "!5120")
+}
+
+func TestEveryExampleIsARequest(t *testing.T) {
+	for _, m := range newSite(example()).methods {
+		if _, err := wire.JSONPayload.UnmarshalRequest([]byte(m.Example()), m.New()); err != nil {
+			t.Errorf("%s %s: %v", m.Name, m.Example(), err)
+		}
+	}
+}
+
+func TestEveryLinkLeadsSomewhere(t *testing.T) {
+	files, pages := Files(example("dev")), map[string]string{}
+	var follow func(from, link string)
+	follow = func(from, link string) {
+		path, place, _ := strings.Cut(link, "#")
+		if path == "" || strings.HasPrefix(path, "http") {
+			return
+		}
+		if pages[path] == "" {
+			_, body := files(path)
+			if body == nil {
+				t.Fatalf("%s links to %s, which does not exist", from, link)
+			}
+			if pages[path] = string(body()); strings.Contains(pages[path], "raw HTML omitted") {
+				t.Errorf("%s has lost text that looks like HTML", path)
+			}
+			before, after := ` href="`, `"`
+			if path == llmsPath {
+				before, after = "](", ")"
+			}
+			for _, rest := range strings.Split(pages[path], before)[1:] {
+				if to, _, _ := strings.Cut(rest, after); !strings.HasSuffix(path, ".md") {
+					follow(path, to)
+				}
+			}
+		}
+		if place != "" && strings.Count(pages[path], `id="`+place+`"`) != 1 {
+			t.Errorf("%s links to %s, which is not exactly one place", from, link)
+		}
+	}
+	if follow("", home); pages["/docs/Todos.Add"] == "" || pages[llmsPath] == "" {
+		t.Errorf("the links lead to only %d files", len(pages))
+	}
+}

@@ -1,0 +1,62 @@
+package docs
+
+import (
+	"bytes"
+	"html/template"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/parser"
+	source "github.com/yuin/goldmark/text"
+)
+
+// html returns a page for browsers. goldmark leaves out any HTML that is in the Markdown.
+func (s *site) html(p page) []byte {
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
+	written := []byte(p.text())
+	tree := markdown.Parser().Parse(source.NewReader(written))
+	s.link(tree, written)
+	var body, whole bytes.Buffer
+	check(markdown.Renderer().Render(&body, written, tree))
+	check(s.layout.Execute(&whole, map[string]any{
+		"Page": p, "Body": template.HTML(body.String()), "Pages": s.pages(), "Services": s.services(), "Development": s.Development,
+	}))
+	return whole.Bytes()
+}
+
+// link lets links to Markdown files lead to their pages, and makes links of the names of methods and events.
+func (s *site) link(n ast.Node, written []byte) {
+	switch n := n.(type) {
+	case *ast.Link:
+		if name, place, ok := strings.Cut(string(n.Destination), ".md"); ok && !strings.Contains(name, "/") {
+			n.Destination = []byte(home + "/" + name + place)
+		}
+	case *ast.CodeSpan:
+		if name, ok := n.FirstChild().(*ast.Text); ok {
+			link := ast.NewLink()
+			if link.Destination = []byte(s.address(string(name.Value(written)))); len(link.Destination) > 0 {
+				n.Parent().ReplaceChild(n.Parent(), n, link)
+				link.AppendChild(link, n)
+			}
+		}
+	default:
+		for child := n.FirstChild(); child != nil; {
+			next := child.NextSibling()
+			s.link(child, written)
+			child = next
+		}
+	}
+}
+
+// address returns where a method or an event is described, or "".
+func (s *site) address(name string) string {
+	if m := s.Registry.ByName(name); m != nil && m.Offered() {
+		return home + "/" + name
+	}
+	if s.events[name] != nil {
+		return home + "/events#" + strings.ToLower(name)
+	}
+	return ""
+}

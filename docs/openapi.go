@@ -1,0 +1,150 @@
+package docs
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+)
+
+type object = map[string]any
+
+const schemaPath = "#/components/schemas/"
+
+// openAPI describes the methods over HTTP. It uses version 3.0, which more generators read than 3.1.
+func (s *site) openAPI() []byte {
+	paths, schemas, tags := object{}, object{"Problem": problemSchema()}, []object{}
+	for name, d := range s.types {
+		schemas[name] = s.schema(d, nil)
+	}
+	for _, service := range s.services() {
+		tags = append(tags, object{"name": service.Name, "description": service.About})
+	}
+	for _, m := range s.methods {
+		paths["/v1/"+m.Name] = object{"post": s.operation(m)}
+		schemas[typeName(m.rpc.Input())] = s.schema(m.rpc.Input(), m.required())
+		schemas[typeName(m.rpc.Output())] = s.schema(m.rpc.Output(), nil)
+	}
+	s.addEventSchemas(schemas)
+	return must(json.Marshal(object{
+		"openapi": "3.0.3", "servers": []object{{"url": "/"}}, "tags": tags, "paths": paths,
+		"info":     object{"title": "Kith", "version": fmt.Sprint(entity.Contract), "description": summary},
+		"security": []object{{"token": []string{}}},
+		"components": object{"schemas": schemas, "securitySchemes": object{
+			"token": object{"type": "http", "scheme": "bearer", "description": "The token of a user, or a server key."},
+		}},
+	}))
+}
+
+func (s *site) operation(m *method) object {
+	content := func(media, schema string) object { return object{media: object{"schema": ref(schema)}} }
+	// The id is not "MessagesSend": generators add "Response" to it, and would get the name of a schema.
+	op := object{
+		"operationId": "call" + strings.ReplaceAll(m.Name, ".", ""), "tags": []protoreflect.Name{m.rpc.Parent().Name()},
+		"summary": firstSentence(s.comment(m.rpc)), "description": s.comment(m.rpc) + "\n\n" + m.access(),
+		"externalDocs": object{"url": s.address(m.Name)},
+		"requestBody":  object{"required": true, "content": content("application/json", typeName(m.rpc.Input()))},
+		"responses": object{
+			"200":     object{"description": "The reply.", "content": content("application/json", typeName(m.rpc.Output()))},
+			"default": object{"description": "A refusal.", "content": content("application/problem+json", "Problem")},
+		},
+	}
+	if m.Open {
+		op["security"] = []object{}
+	} else if !m.Internal {
+		op["parameters"] = []object{{"name": "Kith-User", "in": "header", "description": "The user as whom a server key acts.", "schema": object{"type": "string"}}}
+	}
+	return op
+}
+
+func (s *site) schema(d protoreflect.Descriptor, required []string) object {
+	if e, ok := d.(protoreflect.EnumDescriptor); ok {
+		var values []protoreflect.Name
+		for v := range each(e.Values()) {
+			values = append(values, v.Name())
+		}
+		return described(object{"type": "string", "enum": values}, s.comment(d))
+	}
+	fields := object{}
+	for f := range each(d.(protoreflect.MessageDescriptor).Fields()) {
+		schema := scalarSchema(f.Kind())
+		if d := named(f); d != nil {
+			schema = ref(typeName(d))
+		}
+		if f.IsList() {
+			schema = object{"type": "array", "items": schema}
+		}
+		fields[string(f.Name())] = described(schema, s.fieldComment(f))
+	}
+	return described(record(fields, required...), s.comment(d))
+}
+
+// addEventSchemas describes an event as one of several objects, which differ in their type and body.
+func (s *site) addEventSchemas(schemas object) {
+	number, text := scalarSchema(protoreflect.Int64Kind), scalarSchema(protoreflect.StringKind)
+	all, mapping := []object{}, object{}
+	for _, name := range names(s.events) {
+		body := typeName(s.events[name])
+		schemas[body] = s.schema(s.events[name], nil)
+		schemas[body+"Event"] = record(object{
+			"type": object{"type": "string", "enum": []string{name}}, "seq": number, "at": number, "by": text, "channel": text, "body": ref(body),
+		}, "type", "body")
+		all, mapping[name] = append(all, ref(body+"Event")), schemaPath+body+"Event"
+	}
+	schemas["Event"] = object{"oneOf": all, "discriminator": object{"propertyName": "type", "mapping": mapping}}
+}
+
+func problemSchema() object {
+	number, text := scalarSchema(protoreflect.Int32Kind), scalarSchema(protoreflect.StringKind)
+	fields := object{"type": text, "title": text, "status": number, "detail": text, "code": text, "limit": number, "instance": text}
+	return described(record(fields, "type", "title", "status", "detail", "code"), "A refusal, as in RFC 9457. `code` is for programs, `detail` for people.")
+}
+
+func ref(name string) object { return object{"$ref": schemaPath + name} }
+
+func record(fields object, required ...string) object {
+	schema := object{"type": "object", "properties": fields}
+	if len(required) > 0 {
+		schema["required"] = required
+	}
+	return schema
+}
+
+func described(schema object, comment string) object {
+	if comment == "" {
+		return schema
+	}
+	if schema["$ref"] != nil { // Nothing may stand beside a reference.
+		schema = object{"allOf": []object{schema}}
+	}
+	schema["description"] = comment
+	return schema
+}
+
+func scalarSchema(k protoreflect.Kind) object {
+	name, format := scalar(k)
+	if format == "" {
+		return object{"type": name}
+	}
+	return object{"type": name, "format": format}
+}
+
+// scalar returns how wire.AppendJSON writes a kind of value. Unlike in protojson, 64 bits are a number.
+func scalar(k protoreflect.Kind) (name, format string) {
+	switch k {
+	case protoreflect.StringKind:
+		return "string", ""
+	case protoreflect.BytesKind:
+		return "string", "byte"
+	case protoreflect.BoolKind:
+		return "boolean", ""
+	case protoreflect.FloatKind, protoreflect.DoubleKind:
+		return "number", k.String()
+	case protoreflect.Int32Kind:
+		return "integer", "int32"
+	}
+	return "integer", "int64"
+}

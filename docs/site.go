@@ -1,0 +1,186 @@
+package docs
+
+import (
+	"cmp"
+	"encoding/json"
+	"html/template"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	kithPackage protoreflect.FullName = "kith.v1"
+	// envelope is the message whose JSON differs from its fields: see wire.AppendJSON.
+	envelope protoreflect.FullName = "kith.v1.Event"
+)
+
+// A site is everything that is known about a server's API. It does not change.
+type site struct {
+	Server
+	comments map[protoreflect.FullName]string
+	methods  []*method                                 // by name
+	events   map[string]protoreflect.MessageDescriptor // by their type in JSON
+	types    map[string]protoreflect.Descriptor        // the messages and enums in fields, by typeName
+	layout   *template.Template
+}
+
+type method struct {
+	*entity.Method
+	effects
+	rpc protoreflect.MethodDescriptor
+}
+
+// effects are described in tools/generate/effects.go.
+type effects struct{ Events, Later, Refusals, Limits []string }
+
+func newSite(server Server) *site {
+	s := &site{
+		Server: server, comments: map[protoreflect.FullName]string{}, events: map[string]protoreflect.MessageDescriptor{},
+		types: map[string]protoreflect.Descriptor{}, layout: must(template.ParseFS(embedded, "look/page.html")),
+	}
+	packages := map[protoreflect.FullName]bool{}
+	for _, m := range server.Registry.Offered() {
+		pkg := m.New().ProtoReflect().Descriptor().ParentFile().Package()
+		rpc := must(protoregistry.GlobalFiles.FindDescriptorByName(pkg + "." + protoreflect.FullName(m.Name))).(protoreflect.MethodDescriptor)
+		s.methods, packages[pkg] = append(s.methods, &method{Method: m, rpc: rpc}), true
+		s.addTypes(rpc.Input())
+		s.addTypes(rpc.Output())
+	}
+	for pkg := range packages {
+		s.addFacts(pkg)
+	}
+	protoregistry.GlobalTypes.RangeMessages(func(t protoreflect.MessageType) bool {
+		if d := t.Descriptor(); packages[d.ParentFile().Package()] && class(d) != pb.Class_CLASS_UNSPECIFIED {
+			s.events[string(d.Name())] = d
+			s.addTypes(d)
+		}
+		return true
+	})
+	return s
+}
+
+func (s *site) addTypes(of protoreflect.MessageDescriptor) {
+	for f := range each(of.Fields()) {
+		if e := f.Enum(); e != nil {
+			s.types[typeName(e)] = e
+		}
+		if m := f.Message(); m != nil && m.FullName() != envelope && s.types[typeName(m)] == nil {
+			s.types[typeName(m)] = m
+			s.addTypes(m)
+		}
+	}
+}
+
+func (s *site) addFacts(pkg protoreflect.FullName) {
+	text, err := embedded.ReadFile("facts/" + string(pkg) + ".facts.json")
+	if err != nil {
+		return // The feature is not in servers/. Its methods are shown with their fields only.
+	}
+	var facts struct {
+		Comments map[protoreflect.FullName]string
+		Methods  map[string]effects
+	}
+	check(json.Unmarshal(text, &facts))
+	maps.Copy(s.comments, facts.Comments)
+	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(append(a, b...)))) }
+	for _, m := range s.methods {
+		e := facts.Methods[m.Name]
+		m.effects = effects{union(m.Events, e.Events), union(m.Later, e.Later), union(m.Refusals, e.Refusals), union(m.Limits, e.Limits)}
+	}
+}
+
+// A service is a group of methods.
+type service struct {
+	Name, About string
+	Methods     []*method
+}
+
+func (s *site) services() (all []*service) {
+	for _, m := range s.methods {
+		if name := string(m.rpc.Parent().Name()); len(all) == 0 || all[len(all)-1].Name != name {
+			all = append(all, &service{Name: name, About: s.comment(m.rpc.Parent())})
+		}
+		last := all[len(all)-1]
+		last.Methods = append(last.Methods, m)
+	}
+	return all
+}
+
+// usualFields explains the fields that are so common that the .proto files do not.
+var usualFields = map[protoreflect.Name]string{
+	"request_id":      "A new one for each command, and the same one for its retries; at most 64 bytes. Over HTTP the header Idempotency-Key can have it instead.",
+	"conversation_id": "Id of the conversation.",
+	"user_id":         "Id of the user: the subject of their tokens.",
+	"seq":             "Position of the message or the event in its log.",
+}
+
+// comment returns the comment of a declaration, without the name with which it begins: "Send sends a
+// message" becomes "Sends a message".
+func (s *site) comment(d protoreflect.Descriptor) string {
+	comment := cmp.Or(s.comments[d.FullName()], usualFields[d.Name()])
+	rest, named := strings.CutPrefix(comment, string(d.Name())+" ")
+	if verb, _, _ := strings.Cut(rest, " "); named && strings.HasSuffix(verb, "s") {
+		return withoutSubject(rest)
+	}
+	return comment
+}
+
+// withoutSubject makes a phrase of the rest of a sentence: "is sent when" becomes "Sent when".
+func withoutSubject(rest string) string {
+	rest = strings.TrimPrefix(rest, "is ")
+	first, size := utf8.DecodeRuneInString(rest)
+	return strings.ToUpper(string(first)) + rest[size:]
+}
+
+// Short returns the name without the service.
+func (m *method) Short() string { return string(m.rpc.Name()) }
+
+// required returns the fields without which a request finds no entity.
+func (m *method) required() []string {
+	op := proto.GetExtension(m.rpc.Options(), pb.E_Op).(*pb.Op)
+	if op.GetCreates() {
+		return []string{"request_id"}
+	}
+	return strings.Fields(op.GetTo() + " " + op.GetPair())
+}
+
+func class(d protoreflect.MessageDescriptor) pb.Class {
+	return proto.GetExtension(d.Options(), pb.E_Event).(*pb.EventType).GetClass()
+}
+
+// typeName returns the name of a type as in TypeScript. Types that are not Kith's keep their package.
+func typeName(d protoreflect.Descriptor) (name string) {
+	for part := range strings.SplitSeq(strings.TrimPrefix(string(d.FullName()), string(kithPackage)+"."), ".") {
+		name += strings.ToUpper(part[:1]) + part[1:]
+	}
+	return name
+}
+
+// each returns the elements of a list of descriptors.
+func each[T any](list interface {
+	Len() int
+	Get(int) T
+}) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for i := 0; i < list.Len() && yield(list.Get(i)); i++ {
+		}
+	}
+}
+
+func names[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+func firstSentence(text string) string {
+	return strings.TrimSpace(strings.SplitAfter(oneLine(text), ". ")[0])
+}

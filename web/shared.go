@@ -1,0 +1,18 @@
+package web
+
+import _ "embed"
+
+// The sources that the documentation shares with the client.
+var (
+	// Look is the stylesheet.
+	//go:embed src/look/kith.css
+	Look string
+
+	// Logo is an SVG image.
+	//go:embed public/art/kith.svg
+	Logo string
+
+	// Types has the types of all methods and events, in TypeScript.
+	//go:embed src/api/types.gen.ts
+	Types string
+)
