@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint unit race sim soak clients browsers pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run build test check lint unit race sim soak clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -43,6 +43,9 @@ clients:  ## real clients against the built binary
 browsers: ## people in browsers against the built binary; ONLY="quote" for some of the stories
 	@scripts/browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
 
+docs:     ## the code in the guides and in the API reference, against the built binary
+	@scripts/docs
+
 pictures: ## a picture of every screen of the web client, to look at; ONLY="poll" for some of them
 	@ONLY="$(ONLY)" node web/test/pictures.mjs
 
@@ -60,7 +63,7 @@ bench:    ## where each microsecond of a message goes
 	node web/test/bench.mjs
 	$(GO) test ./gateway/... ./actors/... ./storage -run '^$$' -bench . -benchmem
 
-generate: ## generated code, from the .proto files
+generate: ## generated code, from the .proto files; and what /docs says of each method, from its handler
 	cd tools && $(GO) run ./generate -root ..
 
 web:      ## the built web client, from web/src; needs node 20.19 or newer

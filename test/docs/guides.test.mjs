@@ -1,0 +1,141 @@
+// The code of the guides is taken from the server's pages. Only its ports are changed.
+
+import assert from 'node:assert/strict';
+import { on, once } from 'node:events';
+import WebSocket from 'ws';
+import { shared, until, World } from '../../web/test/world.mjs';
+import { address, barriers, blocks, phone, test, usual } from './reader.mjs';
+
+test('the guide leads from an empty folder to a chat that loses and doubles nothing', async (reader) => {
+  const [network, site] = [await reader.link(), await reader.link()];
+  Object.assign(reader.env, { KITH_LISTEN__WS: '127.0.0.1:0', KITH_LISTEN__INTERNAL: '127.0.0.1:0', KITH_STORAGE__MIN_FREE_BYTES: '0', KITH_STORAGE__MEM_TABLE_BYTES: '8MiB' });
+  reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
+  for (const { name, code: written } of await blocks('guide')) {
+    const code = written.replace(':8000', `:${network.port}`).replace(':3000', `:${site.port}`).replace('listen(3000', 'listen(0');
+    if (name === 'start') network.to = await reader.starts(code, /:(\d+)\/docs\n/);
+    else if (name === 'serve') site.to = await reader.starts(code, /localhost:(\d+)\n/);
+    else if (name === 'call') assert.match(await reader.runs(code), /^{"dialogs":\[/);
+    else if (name === 'install') await reader.runs(code);
+    else await reader.adds(name, code);
+  }
+  const enters = async (page, label, text) => {
+    await page.getByLabel(label).fill(text);
+    await page.getByLabel(label).press('Enter');
+  };
+  const reads = (page, ...texts) => until(texts, () => page.locator('#messages span').allTextContents());
+  const [dan, eve] = await Promise.all(['dan', 'eve'].map(async (name) => {
+    const page = await reader.browses(`http://localhost:${site.port}`, phone);
+    await enters(page, 'Your name', name);
+    await page.getByRole('heading', { name: 'Chats' }).waitFor();
+    return page;
+  }));
+  await enters(dan, 'Write to', 'eve');
+  await enters(dan, 'Message', '<b>hello');
+  const row = eve.getByRole('button', { name: /^dan/ });
+  await until(['1'], () => row.locator('mark').allTextContents());
+  await row.dispatchEvent('click'); // A real click is lost if the list is drawn again in the middle of it.
+  await enters(eve, 'Message', 'hi');
+  await reads(dan, '<b>hello', 'hi');
+
+  network.silence(); // The next message is stored, and nobody hears of it.
+  await enters(dan, 'Message', 'unanswered');
+  await until(true, async () => (await reader.runs(`kith call Dialogs.List {} --as eve --addr 127.0.0.1:${network.to}`)).includes('unanswered'));
+  network.cut();
+  await enters(dan, 'Message', 'offline');
+  network.mend();
+  for (const page of [dan, eve]) await reads(page, '<b>hello', 'hi', 'unanswered', 'offline');
+  assert.deepEqual(await barriers(eve), []);
+  await eve.getByRole('button', { name: 'Back' }).click();
+  await until(['dan', 'offline'], () => row.locator('*').allTextContents());
+});
+
+/** fits checks that got has everything in want. A word with $ takes the value that it first meets. */
+function fits(got, want, values) {
+  if (typeof want === 'string' && want.startsWith('$')) assert.ok(values[want.slice(1)] = got, want);
+  else if (typeof want !== 'object') assert.equal(got, want);
+  else for (const key of Object.keys(want)) fits(got[key] ?? assert.fail(`${JSON.stringify(got)} has no ${key}`), want[key], values);
+}
+
+test('the server says what the transcript says', async (reader) => {
+  const token = shared.server.token('ann', 'own');
+  const { conversation_id: group } = await shared.server.call(token, 'Groups.Create', { request_id: '1', name: 'Club' });
+  await until(1, async () => (await shared.server.call(token, 'Dialogs.List')).dialogs?.length);
+  const values = { token, group };
+  const transcript = (await blocks('client')).filter((b) => b.name === 'transcript').map((b) => b.code).join('');
+  let socket, messages, unread;
+  for (const line of transcript.replaceAll(/\n +/g, '').trim().split('\n')) {
+    const json = line.slice(2).replaceAll(/\$(\w+)/g, (word, name) => values[name] ?? word).replaceAll(/:(\$\w+)/g, ':"$1"');
+    if (line.startsWith('> {"id":1,')) {
+      socket?.terminate();
+      socket = new WebSocket(`ws://${address()}/connection/websocket`);
+      reader.ends.push(() => socket.terminate());
+      [messages, unread] = [on(socket, 'message', { signal: AbortSignal.timeout(120_000) }), []];
+      await once(socket, 'open');
+    }
+    if (line.startsWith('>')) {
+      socket.send(json);
+      continue;
+    }
+    // Pings and pushes of other channels may come at any time.
+    const want = JSON.parse(json);
+    const meant = (got) => got.id === want.id && got.push?.channel === want.push?.channel && got.push?.message?.data.type === want.push?.message?.data.type;
+    while (!unread.some(meant)) {
+      const lines = String((await messages.next()).value[0]).trim().split('\n');
+      if (lines.includes('{}')) socket.send('{}');
+      unread.push(...lines.map((l) => JSON.parse(l)));
+    }
+    fits(unread.splice(unread.findIndex(meant), 1)[0], want, values);
+  }
+  assert.ok(values.epoch);
+});
+
+test('the client without an SDK answers each message once, also those that it has missed', async (reader) => {
+  const network = await reader.link(shared.server.port);
+  await reader.hasPackages();
+  await reader.adds('echo.mjs', (await blocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`));
+  reader.env.KITH_TOKEN = shared.server.token('echo', 'bot');
+  await reader.starts('node echo.mjs', /connected/);
+  const ann = await new World().reader('Ann');
+  const { conversation_id } = await ann.call('Directs.Open', { user_id: 'echo' });
+  const echoes = async () => (await ann.call('Messages.History', { conversation_id })).events.filter((e) => e.by === 'echo').map((e) => e.body.content.text.text);
+  await ann.says(conversation_id, 'one');
+  await until(['one'], echoes);
+  network.cut();
+  await ann.says(conversation_id, 'two');
+  network.mend();
+  await until(['one', 'two'], echoes);
+});
+
+test('the function for sync brings a device up to date', async (reader) => {
+  for (const { name, code } of await blocks('sync')) await reader.adds(name, code);
+  const { sync } = await import(`${reader.dir}/sync.mjs`);
+  const world = new World();
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const conversation_id = await world.group('Club', ann, bob);
+  const device = { dialogs: new Map() };
+  const has = (...dialogs) => until(dialogs, async () => {
+    await sync((method, request) => bob.call(method, request), device);
+    return [...device.dialogs.values()].map((d) => [...d.messages.values()].map((m) => m.body.content.text.text));
+  });
+  await has([]);
+  const seqs = [];
+  for (const text of 'abc') seqs.push(await ann.says(conversation_id, text));
+  await has([...'abc']);
+  await ann.call('Messages.Edit', { conversation_id, seq: seqs[0], content: { text: { text: 'A' } } });
+  await ann.call('Messages.Revoke', { conversation_id, seq: seqs[1] });
+  await bob.call('Messages.Delete', { conversation_id, seqs: [seqs[2]] });
+  await has(['A']);
+  const many = Array.from({ length: 22 }, (_, i) => `${i}`);
+  for (const text of many) await ann.says(conversation_id, text);
+  await has(many.slice(-20));
+  await bob.call('Groups.Leave', { conversation_id });
+  await has();
+});
+
+test('the types can be installed from the server, and find a mistake', async (reader) => {
+  const [install, typed] = await blocks('calls');
+  await reader.adds('package.json', '{"type": "module"}');
+  await reader.runs(install.code.replace(usual, address()));
+  await reader.adds(typed.name, `${typed.code}\n// @ts-expect-error\n(call: Call) => call('Messages.Send', { conversation_id: 'one' });`);
+  await reader.runs(`tsc --strict --noEmit --module nodenext --lib es2020 ${typed.name}`);
+});

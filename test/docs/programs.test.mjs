@@ -1,0 +1,86 @@
+// What programs get from the reference: calls to copy, and OpenAPI.
+
+import assert from 'node:assert/strict';
+import Ajv from 'ajv';
+import { Server } from '../../web/test/server.mjs';
+import { World } from '../../web/test/world.mjs';
+import { address, get, here, test, usual } from './reader.mjs';
+
+/** describes returns a function that checks JSON against a schema. It allows no field that the schema lacks. */
+function describes(text) {
+  const closed = (_, value) => (value.type === 'object' && value.properties ? { ...value, additionalProperties: false } : value);
+  const ajv = new Ajv({ strict: false, validateFormats: false, code: { optimize: false } }).addSchema(JSON.parse(text, closed), 'api');
+  return ({ $ref }, json) => assert.ok(ajv.validate(`api${$ref}`, json), `${$ref}: ${ajv.errorsText()} in ${JSON.stringify(json)}`);
+}
+
+const unescaped = (html) => html.replaceAll(/&#(\d+);/g, (_, n) => String.fromCharCode(n));
+
+// Each of these runs many snippets in one process, and prints a line of JSON for each.
+const languages = {
+  async sh(reader, snippets) {
+    await reader.adds('all.sh', snippets.map(({ token, code }) => `KITH_TOKEN=${token}\n${code}\necho\n`).join(''));
+    return reader.runs('bash -e all.sh');
+  },
+  async js(reader, snippets) {
+    await reader.adds('all.mjs', 'console.log = (reply) => console.info(JSON.stringify(reply));\n');
+    await reader.adds('all.mjs', snippets.map(({ token, code }) => `process.env.KITH_TOKEN = '${token}';\n{${code}}\n`).join(''));
+    return reader.runs('node all.mjs');
+  },
+  async go(reader, snippets) {
+    for (const [i, { code }] of snippets.entries()) await reader.adds(`call${i}.go`, code.replace('func main', `func call${i}`));
+    const calls = snippets.map(({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`);
+    await reader.adds('main.go', `package main\nimport "os"\nfunc main() {\n${calls.join('')}}`);
+    return reader.runs(`go -C '${here('../..')}' run -trimpath "$PWD"/*.go`); // There it is the version that go.mod names.
+  },
+};
+
+test('every call to copy runs, and OpenAPI describes what it gets', async (reader) => {
+  const server = await Server.start('tenants.demo.accounts=kith');
+  reader.ends.push(() => server.stop());
+  await server.call(server.token('bob', 'phone'), 'Devices.List');
+  const text = await get('/openapi.json');
+  const check = describes(text);
+  const methods = Object.values(JSON.parse(text).paths).map((path) => path.post);
+  // Each method has a caller of its own, because some of them end an account. Each has a group with a message.
+  for (const [i, m] of methods.entries()) {
+    m.page = await get(m.externalDocs.url);
+    m.token = server.token(`caller${i}`, 'cli');
+  }
+  await Promise.all(methods.filter((m) => m.page.includes('conversation_id')).map(async (m) => {
+    m.group = (await server.call(m.token, 'Groups.Create', { request_id: '1', name: 'Club' })).conversation_id;
+    await server.call(m.token, 'Messages.Send', { conversation_id: m.group, content: { text: { text: 'Hi' } } });
+  }));
+  for (const [language, run] of Object.entries(languages)) {
+    const printed = await run(reader, methods.map(({ page, token, group }) => ({ token, code:
+      unescaped(page.match(`class="language-${language}">([^<]*)`)[1]).replace(usual, `127.0.0.1:${server.port}`).replaceAll('_id": 1', `_id": ${group}`),
+    })));
+    const replies = printed.trim().split('\n').map((line) => JSON.parse(line));
+    const done = methods.filter(({ responses }, i) => {
+      const refused = replies[i].type?.startsWith('kith:');
+      check(Object.values(responses[refused ? 'default' : 200].content)[0].schema, replies[i]);
+      return !refused;
+    }).map((m) => m.operationId);
+    // The others need something first, such as a poll or an invitation.
+    assert.ok(done.length > methods.length / 3, `${language}: only ${done} succeed`);
+    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInWays']) assert.ok(done.includes(id), `${language}: ${id}`);
+  }
+});
+
+test('a client that is generated from /openapi.json compiles, and talks to the server', async (reader) => {
+  const ann = await new World().reader('Ann');
+  await reader.hasPackages();
+  await reader.adds('openapi.json', await get('/openapi.json'));
+  await reader.adds('main.mts', `
+    import * as kith from './kith.mjs';
+    kith.defaults.baseUrl = 'http://${address()}';
+    kith.defaults.headers = { Authorization: 'Bearer ${ann.token}' };
+    const { conversation_id = 0 } = await kith.callGroupsCreate({ request_id: '1', name: 'Club', join_rule: 'OPEN' });
+    await kith.callMessagesSend({ conversation_id, content: { text: { text: 'Hello' } } });
+    for (const event of (await kith.callMessagesHistory({ conversation_id })).events ?? []) {
+      if (event.type === 'MessageSent') console.log(event.body.content?.text?.text);
+    }
+    // @ts-expect-error: conversation_id is required.
+    await kith.callMessagesSend({}).catch((refusal) => console.log(refusal.data.code));`);
+  const printed = await reader.runs('oazapfts --optimistic openapi.json kith.mts; tsc --strict --skipLibCheck --target es2022 --module esnext --moduleResolution bundler main.mts; node main.mjs');
+  assert.equal(printed, 'Hello\ninvalid\n');
+});

@@ -1,0 +1,14 @@
+// Runs the code of the documentation against the built server. `make docs` does, too.
+
+import { after, before, describe, it } from 'node:test';
+import { shared } from '../../web/test/world.mjs';
+import { claims } from './reader.mjs';
+import './guides.test.mjs';
+import './programs.test.mjs';
+import './pages.test.mjs';
+
+describe('the documentation', { concurrency: 2 }, () => {
+  before(() => shared.start());
+  after(() => shared.stop());
+  for (const { claim, run } of claims) it(claim, { timeout: 300_000 }, run);
+});
