@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unicode"
 
 	"kith/actors/entity"
 	"kith/gateway/client"
@@ -100,6 +101,9 @@ type operator struct{ *node }
 
 // Backup implements httpapi.Admin. It never writes outside of the folder for backups.
 func (o operator) Backup(name string) (string, error) {
+	if strings.ContainsFunc(name, unicode.IsControl) {
+		return "", entity.Errorf(entity.Invalid, "the name of a backup must not have control characters")
+	}
 	if !o.backingUp.TryLock() {
 		return "", entity.Errorf(entity.Conflict, "another backup is not finished yet")
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -84,11 +85,30 @@ func (n *node) openConsole(socket string) httpapi.Console {
 		Server: console.Server{
 			Name: machine, Version: version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.config.Tenants)), Socket: socket, Mailbox: n.config.Mailbox != nil,
 		},
-		Host: n.host, Admin: operator{n}, Checks: n.checks(), Log: n.logged, Webhooks: n.outbound, BackupDir: n.backups, Settings: n.settings, Mailbox: n.config.Mailbox,
+		Host: n.host, Admin: operator{n}, Notices: n.notices, Log: n.logged, Webhooks: n.outbound, BackupDir: n.backups, Settings: n.settings, Mailbox: n.config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.config.DataDir, figuresFile), n.metrics, n.log, time.Now),
 	}
 	return httpapi.Console{Files: web.Console(), Questions: n.console.Questions(), Now: steady}
 }
+
+// notices returns what is wrong with the process and its configuration.
+func (n *node) notices() (all []monitor.Notice) {
+	for _, check := range n.checks() {
+		if err := check.Ready(); err != nil {
+			all = append(all, monitor.Notice{What: "The check “" + check.Name + "” fails", Why: "It says: " + err.Error() + ".", Page: "log"})
+		}
+	}
+	if n.reloadFailed.Load() {
+		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "They had an error at the last SIGHUP. The log names them.", Page: "configuration"})
+	}
+	if later := n.restartDue.Load(); later != nil && len(*later) > 0 {
+		all = append(all, monitor.Notice{What: "Some changed settings need a restart", Why: strings.Join(*later, ", "), Page: "configuration"})
+	}
+	return all
+}
+
+// urlPath finds what follows the host of an address. Some webhooks have their secret there.
+var urlPath = regexp.MustCompile(`(://[^/?"]+)[/?].*"`)
 
 // settings returns the configuration that is in effect, and what waits for a restart.
 func (n *node) settings() (all []console.Setting) {
@@ -113,6 +133,9 @@ func (n *node) settings() (all []console.Setting) {
 		}
 		if defaults[key] != s.Value {
 			s.Default = cmp.Or(defaults[key], `""`)
+		}
+		if strings.HasSuffix(key, ".url") {
+			s.Value, s.Next = urlPath.ReplaceAllString(s.Value, `$1/…"`), urlPath.ReplaceAllString(s.Next, `$1/…"`)
 		}
 		if ofPolicy {
 			s.About = parts[3] + " " + entity.PolicyKeyOf(parts[3]).About

@@ -155,7 +155,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	}
 	_, err := operator{s.node}.Erase("demo", "bob")
 	must(t, err)
-	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) {
+	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)
 	}
 }
@@ -164,7 +164,7 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	s := serve(t, t.TempDir())
 	next := s.config
 	demo := next.Tenants["demo"]
-	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith?key=" + hookSecret, Secret: hookSecret}
+	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
 	next.MaxConnections, next.Tenants = 300, map[string]Tenant{"demo": demo, "new": demo}
 	s.reread = func() (Config, error) { return next, nil }
 	s.reload()
@@ -181,6 +181,31 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	} {
 		if got[key] != want {
 			t.Errorf("%s: %s, want %s", key, got[key], want)
+		}
+	}
+}
+
+func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
+	next := s.config
+	demo := next.Tenants["demo"]
+	demo.SignIn.NetworkMaps = []string{"console.go"}
+	next.Tenants = map[string]Tenant{"demo": demo}
+	s.reread = func() (Config, error) { return next, nil }
+	s.reload()
+	said := s.consolePage(t).ask("/admin/overview", "{}")
+	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.readFiles() == nil {
+		t.Errorf("a map that is none and a removed tenant: %s; config check: %v", said, next.readFiles())
+	}
+}
+
+func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.do(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
+	p := s.consolePage(t)
+	for _, c := range [][2]string{{"user/suspend", `{"user":"annie","reason":"spam"}`}, {"user/sign-out", `{"user":"ann"}`}, {"user", `{"user":"ann","tenant":"gone"}`}, {"backup", `{"dir":"a\nb"}`}} {
+		if status, text := p.try("/admin/"+c[0], c[1]); status != http.StatusNotFound && status != http.StatusBadRequest {
+			t.Errorf("%v: %d %s", c, status, text)
 		}
 	}
 }

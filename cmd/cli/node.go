@@ -70,7 +70,10 @@ type node struct {
 	latest  Config                 // as it was read last; only used by reloads
 	pause   func(time.Duration)    // linger, except in tests
 
-	shown atomic.Pointer[Config] // latest, for the console
+	// What the console says about the last reload.
+	shown        atomic.Pointer[Config]
+	restartDue   atomic.Pointer[[]string]
+	reloadFailed atomic.Bool
 
 	keyFiles map[string]string // the last keyFileStates; only used by reloads
 }

@@ -58,7 +58,7 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 func (o operator) Inspections(limit int) ([]entity.Inspection, error) {
 	latest, err := o.host.Inspections(limit)
 	for i := range latest {
-		latest[i].About = o.console.Name(latest[i].About)
+		latest[i].About = o.console.Name(latest[i])
 	}
 	return latest, err
 }

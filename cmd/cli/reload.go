@@ -72,28 +72,35 @@ func (n *node) reloads() {
 // reload applies the settings that can change while the node runs. If one of them is invalid,
 // it keeps its old value, and the others change.
 func (n *node) reload() {
+	n.reloadFailed.Store(false)
 	config, err := n.reread()
 	if err != nil {
 		// The files in the last valid configuration are still read again, so that removed keys
 		// become invalid in any case.
 		for line := range strings.Lines(err.Error()) {
-			n.log.Error("the configuration was not changed because it has an error", "error", strings.TrimSpace(line))
+			n.notReloaded("the configuration was not changed because it has an error", "error", strings.TrimSpace(line))
 		}
 		config = n.latest
 	}
 	later := laterSettings(n.config, config)
 	n.latest = n.keepTenants(config)
 	n.shown.Store(new(n.latest))
+	n.restartDue.Store(&later)
 	n.reloadKeys(n.latest)
 	n.reloadWebhooks(n.latest)
 	if err := n.setAccounts(n.latest); err != nil {
-		n.log.Error("the settings for sign-in were not changed because of an error", "error", err)
+		n.notReloaded("the settings for sign-in were not changed because of an error", "error", err)
 	}
 	n.certs.Reload(n.latest.TLS)
 	n.reloadLog(n.latest.Log)
 	for _, key := range later {
 		n.log.Warn("a changed setting takes effect after a restart", "setting", key)
 	}
+}
+
+func (n *node) notReloaded(what string, details ...any) {
+	n.reloadFailed.Store(true)
+	n.log.Error(what, details...)
 }
 
 // keepTenants returns a configuration in which tenants that were removed, or whose keys were,
@@ -173,7 +180,7 @@ func (n *node) reloadKeys(config Config) {
 		}
 		switch {
 		case err != nil:
-			n.log.Error("the keys of a tenant were not changed because of an error", "tenant", name, "error", err)
+			n.notReloaded("the keys of a tenant were not changed because of an error", "tenant", name, "error", err)
 		case added+gone == 0:
 			same++
 		default:
@@ -209,7 +216,7 @@ func (n *node) reloadWebhooks(config Config) {
 		}
 		switch changed, err := n.outbound.Change(name, hook); {
 		case err != nil:
-			n.log.Error("the webhook of a tenant was not changed because of an error", "tenant", name, "error", err)
+			n.notReloaded("the webhook of a tenant was not changed because of an error", "tenant", name, "error", err)
 		case changed && !hook.Set():
 			n.log.Warn("the webhook of a tenant was removed; its events are no longer sent", "tenant", name)
 		case changed:

@@ -4,7 +4,6 @@
 package console
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -40,7 +39,7 @@ type Console struct {
 	Server    Server
 	Host      *host.Host
 	Admin     httpapi.Admin
-	Checks    []httpapi.Check
+	Notices   func() []monitor.Notice // about the process
 	Monitor   *monitor.Monitor
 	Log       *monitor.Log
 	Webhooks  *outbound.Worker
@@ -101,30 +100,21 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	if o.Report, err = c.Monitor.Report(req.Span); err != nil {
 		return o, err
 	}
-	notice := func(what, why, page string) {
-		o.Notices = append(o.Notices, monitor.Notice{What: what, Why: why, Page: page})
-	}
-	for _, check := range c.Checks {
-		if err := check.Ready(); err != nil {
-			notice(fmt.Sprintf("The check “%s” fails", check.Name), sentence(err.Error()), "log")
-		}
-	}
+	o.Notices = append(o.Notices, c.Notices()...)
 	for _, name := range c.Server.Tenants {
 		number, _ := c.Host.Tenant(name)
-		if s, _ := c.Webhooks.Status(number); s.Failures > 0 && len(s.Attempts) > 0 {
-			notice("The webhook of "+name+" fails", s.Host+": "+s.Attempts[0].Error+".", "webhooks")
+		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
+			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook of " + name + " fails", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
 		}
 	}
 	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
 	case err != nil: // The rest is needed most when the store is damaged.
-		notice("The dead letters cannot be read", sentence(err.Error()), "log")
+		o.Notices = append(o.Notices, monitor.Notice{What: "The dead letters cannot be read", Why: err.Error(), Page: "log"})
 	case o.DeadLetters > 0:
-		notice("There are dead letters", "They could not be delivered, and wait until you replay them.", "deadletters")
+		o.Notices = append(o.Notices, monitor.Notice{What: "There are dead letters", Why: "They could not be delivered, and wait until you replay them.", Page: "deadletters"})
 	}
 	return o, nil
 }
-
-func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
 
 // in is the part of a request that names a tenant.
 type in struct {

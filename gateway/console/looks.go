@@ -53,21 +53,25 @@ func (t tenant) recordLook(reason string, about entity.Ref) error {
 	return err
 }
 
-// Name returns what an inspection was about as an operator writes it. An erased person has no name any more.
-func (c *Console) Name(about string) string {
-	ref, ok := entity.ParseRef(about)
+// Name returns what an inspection was about as an operator writes it. Whoever has the id of an erased person
+// now is somebody else.
+func (c *Console) Name(i entity.Inspection) string {
+	ref, ok := entity.ParseRef(i.About)
 	switch {
-	case !ok || c.Host.Policy(ref.Tenant) == nil:
+	case !ok:
+		return ""
 	case ref.Kind == pb.Kind_CONVERSATION:
 		return fmt.Sprint("c:", ref.ID)
-	default:
-		_ = c.browse(ref, func(v *entity.View) { // If it cannot be read, its address is left.
-			if account, _ := user.Accounts.Get(v); account.GetUserId() != "" {
-				about = "u:" + account.UserId
+	}
+	name := "a former user"
+	if c.Host.Policy(ref.Tenant) != nil {
+		_ = c.browse(ref, func(v *entity.View) { // One damaged row must not hide all records.
+			if account, _ := user.Accounts.Get(v); account.GetUserId() != "" && account.ClaimedAt <= i.At.UnixMilli() {
+				name = "u:" + account.UserId
 			}
 		})
 	}
-	return about
+	return name
 }
 
 func (c *Console) browse(ref entity.Ref, look func(*entity.View)) error {

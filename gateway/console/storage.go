@@ -72,19 +72,27 @@ func (c *Console) storage(operator string, req in) (all tables, err error) {
 		all.Counted = 1
 	}
 	for name, d := range c.Host.Registry.Declarations() {
-		size := n.Size(d)
-		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, c.Host.Policy(t.number)), d.Export != "", d.Erase == pb.Erase_DELETE})
+		size, policy := n.Size(d), c.Host.Policy(t.number)
+		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, policy), d.Export != "", erased(name, d, policy)})
 	}
 	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
 	return all, err
 }
 
-// kept says what people read about a table. They read nothing about one that is not about them.
+// kept says when a row goes at the latest, in the words that people read if they read about the table.
 func kept(d *pb.Table, policy *entity.Policy) string {
-	if d.Life == pb.Table_WITH_ENTITY && d.Keep == "" && d.Export == "" {
-		return "As long as it is needed"
+	switch {
+	case d.Keep == "" && d.At != "":
+		return "Until its own end, if it has one"
+	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
+		return "No time limit"
 	}
 	return strings.Replace(policies.LifeOf(d, policy), "your", "the", 1)
+}
+
+// erased reports whether what a table has about somebody goes with them.
+func erased(name string, d *pb.Table, policy *entity.Policy) bool {
+	return d.Erase == pb.Erase_DELETE || name == "Log" && entity.PolicyKeyOf("account_delete_messages").Value(policy) == true
 }
 
 type backups struct {

@@ -51,31 +51,31 @@ func (c *Console) users(operator string, req listRequest) (page[*person], error)
 
 type userRequest struct {
 	in
-	User string `json:"user"` // an id, or else a username
+	User string `json:"user"`
 }
 
-func (c *Console) user(operator string, req userRequest) (*person, error) {
-	t, p, err := c.find(operator, req)
+type findRequest struct {
+	userRequest
+	Username string `json:"username"` // instead of the id. Usernames change hands, so no action takes one
+}
+
+func (c *Console) user(operator string, req findRequest) (*person, error) {
+	t, err := c.tenant(operator, req.in)
+	if err != nil {
+		return nil, err
+	}
+	if req.Username != "" {
+		found, err := t.call("", &pb.FindNameRequest{Username: req.Username})
+		if err != nil {
+			return nil, err
+		}
+		req.User = found.(*pb.FindNameResponse).UserId
+	}
+	p, err := t.withDevices(req.User)
 	if err != nil {
 		return nil, err
 	}
 	return p, t.recordLook("looked at a user", entity.User(t.number, p.ID))
-}
-
-func (c *Console) find(operator string, req userRequest) (t tenant, p *person, err error) {
-	if t, err = c.tenant(operator, req.in); err != nil {
-		return t, nil, err
-	}
-	if p, err = t.withDevices(req.User); p != nil || err != nil {
-		return t, p, err
-	}
-	if found, unknown := t.call("", &pb.FindNameRequest{Username: strings.TrimPrefix(req.User, "@")}); unknown == nil {
-		p, err = t.withDevices(found.(*pb.FindNameResponse).UserId)
-	}
-	if p == nil && err == nil {
-		err = entity.Errorf(entity.NotFound, "nobody in %s has this id or username", t.name)
-	}
-	return t, p, err
 }
 
 func (t tenant) withDevices(id string) (p *person, err error) {
@@ -87,7 +87,11 @@ func (t tenant) withDevices(id string) (p *person, err error) {
 		for key, d := range user.Devices.Scan(v, nil) {
 			p.Devices = append(p.Devices, device{key.Device, entity.DeviceName(d.Model, d.Os), d.App, moment(d.AddedAt), moment(d.ConnectedAt)})
 		}
+		p.Online = p.Online && len(p.Devices) > 0 // Presence waits a moment for somebody to come back.
 	})
+	if p == nil && err == nil {
+		err = entity.Errorf(entity.NotFound, "nobody in %s has this id", t.name)
+	}
 	return p, err
 }
 
@@ -98,11 +102,11 @@ type signOutRequest struct {
 }
 
 func (c *Console) signOut(operator string, req signOutRequest) (none, error) {
-	reason, out := "signed out a device", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: req.Device}}
+	reason, out := "sign out a device", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: req.Device}}
 	if req.All {
-		reason, out.Which = "signed out all devices", &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}
+		reason, out.Which = "sign out all devices", &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}
 	}
-	return c.act(operator, req.userRequest, reason, func(id string) (string, proto.Message) { return id, out })
+	return c.act(operator, req.userRequest, reason, req.User, out)
 }
 
 type suspendRequest struct {
@@ -111,24 +115,25 @@ type suspendRequest struct {
 }
 
 func (c *Console) suspend(operator string, req suspendRequest) (none, error) {
-	return c.act(operator, req.userRequest, "suspended a user", func(id string) (string, proto.Message) {
-		return "", &pb.SuspendUserRequest{UserId: id, Reason: req.Reason}
-	})
+	return c.act(operator, req.userRequest, "suspend a user", "", &pb.SuspendUserRequest{UserId: req.User, Reason: req.Reason})
 }
 
 func (c *Console) reinstate(operator string, req userRequest) (none, error) {
-	return c.act(operator, req, "reinstated a user", func(id string) (string, proto.Message) { return "", &pb.ReinstateUserRequest{UserId: id} })
+	return c.act(operator, req, "reinstate a user", "", &pb.ReinstateUserRequest{UserId: req.User})
 }
 
-// act calls a method as a server key would, as the user or as the tenant. It is recorded first, so a crash
-// or a refusal can leave a record without an effect, but never the other way round.
-func (c *Console) act(operator string, who userRequest, reason string, request func(id string) (as string, req proto.Message)) (none, error) {
-	t, p, err := c.find(operator, who)
+// act calls a method as a server key would, as a user or as the tenant. It is recorded first, so the record
+// says what was asked for, and not whether it happened.
+func (c *Console) act(operator string, on userRequest, what, as string, req proto.Message) (none, error) {
+	t, err := c.tenant(operator, on.in)
 	if err == nil {
-		err = c.Host.Inspect(t.inspection(reason, entity.User(t.number, p.ID)))
+		_, err = t.withDevices(on.User)
 	}
 	if err == nil {
-		_, err = t.call(request(p.ID))
+		err = c.Host.Inspect(t.inspection("asked to "+what, entity.User(t.number, on.User)))
+	}
+	if err == nil {
+		_, err = t.call(as, req)
 	}
 	return none{}, err
 }

@@ -154,6 +154,8 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	act, acts := i.acts[path]
 	refused, operator := i.foreign(ctx), func() string { return operatorOf(ctx) }
 	switch {
+	case proven && isConsole(path): // Through a tunnel to the socket the page would have all rights.
+		refused = refuse(entity.Denied, "the console is at listen.internal; kith console prints its link")
 	case refused != nil, proven:
 	case act.console && len(ctx.Request.Header.Peek(consoleField)) > 0:
 		var name string

@@ -13,6 +13,7 @@ type Figures map[string]float64
 const (
 	Connected   = "connected"
 	Messages    = "messages_per_second"
+	Refused     = "messages_refused"
 	SendMs      = "send_ms"       // from a message's arrival until it is durable
 	DiskMs      = "disk_ms"       // of one commit
 	DiskWorstMs = "disk_worst_ms" // of the slowest commit, which is one of many but may hold up most messages
@@ -40,6 +41,7 @@ var sources = []struct {
 }{
 	{Connected, "kith_gateway_sessions", level},
 	{Messages, socketCalls, func(r reading, _ string) float64 { return r.methods[sendMethod].ok / r.seconds }},
+	{Refused, socketCalls, func(r reading, _ string) float64 { return r.methods[sendMethod].refused }},
 	{SendMs, socketSeconds, func(r reading, _ string) float64 { return r.methods[sendMethod].took.quantileMs(.99) }},
 	{DiskMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(.99) }},
 	{DiskWorstMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(1) }},

@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"time"
@@ -13,9 +14,10 @@ const maxRemembered = 50
 
 // A Status says how the webhook of a tenant is.
 type Status struct {
-	Host     string    `json:"host"`     // the rest of the address may be a secret
-	Failures int       `json:"failures"` // in a row
-	Attempts []Attempt `json:"attempts"` // the latest first
+	Host     string    `json:"host"`            // the rest of the address may be a secret
+	Failures int       `json:"failures"`        // in a row, of deliveries and checks
+	Error    string    `json:"error,omitempty"` // of the last one
+	Attempts []Attempt `json:"attempts"`        // the latest first
 }
 
 // An Attempt says what an endpoint has answered. It has no body, because that may repeat a message.
@@ -41,6 +43,9 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 		s.Host = u.Host
 	}
 	s.Failures, s.Attempts = l.failures, append([]Attempt{}, l.attempts...)
+	if l.failures > 0 {
+		s.Error = fmt.Sprint(l.last)
+	}
 	slices.Reverse(s.Attempts)
 	return s, true
 }

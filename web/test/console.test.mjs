@@ -79,7 +79,7 @@ inConsole('in the console an operator mends a webhook, ends a session and makes 
   await page.presses('Reinstate');
   await page.sees('Reinstated.');
   await page.follows('Inspections');
-  await page.getByRole('row', { name: 'signed out a device u:ann' }).waitFor();
+  await page.getByRole('row', { name: 'sign out a device u:ann' }).waitFor();
 
   await page.follows('Backups');
   await page.getByRole('textbox').fill('monday');

@@ -16,7 +16,7 @@ export function Webhooks() {
   const asked = useAsk<Webhook>('webhooks', { tenant: tenant.value }, often);
   const again = (a?: Attempt) => act('webhooks/again', { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq }, 'On its way. The answer appears at the top of the list.').then(asked.again);
   return (
-    <Page title="Webhooks" says="Events that fail are tried again by themselves, after longer and longer pauses. The body of an answer is not kept, because it may repeat a message." asked={asked}
+    <Page title="Webhooks" says="An event that was never delivered is tried again by itself; “Send again” tries once, with the same webhook-id. The body of an answer is not kept, because it may repeat a message." asked={asked}
       tools={Boolean(asked.answer?.waiting) && <button class="button little main" onClick={() => again()}>Try all now</button>}>
       {({ configured, host, failures, waiting, attempts }) => (
         <>

@@ -10,7 +10,7 @@ export interface Past { from: string; step_seconds: number; points: Point[]; mar
 export interface Report {
   server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
   at: string;
-  notices: { what: string; why: string; page?: string }[];
+  notices: { what: string; why: string; page?: string; tenant?: string }[];
   now: Figures;
   budget_ms: number;
   dead_letters: number;

@@ -40,7 +40,7 @@ function Console() {
   if (asked.answer) report.value = asked.answer;
   if (!report.value) return asked.failed ? <SignIn why={asked.failed} /> : null;
   const { tenants } = report.value.server;
-  tenant.value = tenants.find((name) => name === location.search.slice(1)) ?? tenants[0]!;
+  tenant.value = location.search.slice(1) || tenants[0]!; // The server refuses one that it does not have.
   const [, path, id] = address.value.split('/');
   const place = places.find((p) => p.path === path) ?? places[0]!;
   return (

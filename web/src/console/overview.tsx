@@ -20,7 +20,7 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
         <>
           {notices.length > 0 && (
             <section class="todo" aria-label="Needs you">
-              {notices.map((n) => <a href={n.page && `#/${n.page}`}><Icon name="warn" /><span class="grow"><b>{n.what}.</b> {n.why}</span>{n.page && <Icon name="next" small />}</a>)}
+              {notices.map((n) => <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}><Icon name="warn" /><span class="grow"><b>{n.what}.</b> {n.why}</span>{n.page && <Icon name="next" small />}</a>)}
             </section>
           )}
           <div class="figs">

@@ -4,7 +4,7 @@ import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../look/icons.tsx';
-import { ask, curl, type Asked } from './ask.ts';
+import { ask, curl, tenant, type Asked } from './ask.ts';
 import { report } from './figures.ts';
 
 interface PageProps<T> { title: string; says?: ComponentChildren; tools?: ComponentChildren; asked: Asked<T>; children: (answer: T) => ComponentChildren }
@@ -12,6 +12,7 @@ interface PageProps<T> { title: string; says?: ComponentChildren; tools?: Compon
 export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
   document.title = `${title} · Kith console`;
   const command = curl(report.value.server.socket, asked.path, asked.body);
+  const notices = report.value.notices.filter((n) => location.hash === `#/${n.page}` && (n.tenant ?? tenant.value) === tenant.value);
   const copy = async () => navigator.clipboard.writeText(command);
   return (
     <>
@@ -20,6 +21,7 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
         <button class="button little" onClick={() => copy().then(() => tell('Copied. Run it on the server’s machine.'), () => tell(command))}><Icon name="copy" small />Copy as curl</button>
       </header>
       {says && <p class="lead"><span>{says}</span></p>}
+      {notices.map((n) => <p class="strip"><Icon name="warn" /><span><b>{n.what}.</b> {n.why}</span></p>)}
       {asked.failed && <p class="strip" role="alert"><Icon name="warn" />{asked.failed}{asked.answer && ' What you see is from before.'}</p>}
       {asked.answer && children(asked.answer)}
     </>
@@ -102,7 +104,7 @@ const told = signal('');
 const toldFor = 6000;
 let forget = 0;
 
-function tell(what: string) {
+export function tell(what: string) {
   told.value = what;
   clearTimeout(forget);
   forget = self.setTimeout(() => { told.value = ''; }, toldFor);

@@ -22,7 +22,7 @@ export function Storage() {
           <div class="asks">{filter}</div>
           <Card>
             <Table of="Tables" rows={tables.filter(has)} none={['search', 'No table matches.']} columns={[
-              ['Table and purpose', (t) => <>{t.name}<p class="small soft">{t.purpose}</p></>, 'long'], ['Kept', (t) => t.kept], ['In an export', (t) => (t.exported ? 'yes' : 'no')],
+              ['Table and purpose', (t) => <>{t.name}<p class="small soft">{t.purpose}</p></>, 'long'], ['Kept at most', (t) => t.kept], ['In an export', (t) => (t.exported ? 'yes' : 'no')],
               ['After an erasure', (t) => (t.erased ? 'deleted' : 'stays, without the name')], ['Rows', (t) => number(t.rows), 'num'], ['Size', (t) => bytes(t.bytes), 'num'],
             ]} />
           </Card>

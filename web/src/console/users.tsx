@@ -1,8 +1,8 @@
 // People and their devices, and who has looked at them.
 
-import { once, tenant, useAsk } from './ask.ts';
+import { ask, once, tenant, useAsk } from './ask.ts';
 import { day, instant, moment } from './figures.ts';
-import { act, Asks, Card, doubt, Facts, Page, Table, toUser, useFilter, usePages, UserLink, type Paged } from './parts.tsx';
+import { act, Asks, Card, doubt, Facts, Page, Table, tell, toUser, useFilter, usePages, UserLink, type Paged } from './parts.tsx';
 
 interface Device { id: string; name?: string; app?: string; added?: string; connected?: string }
 interface Person { id: string; name?: string; username?: string; online: boolean; created?: string; used?: string; suspended_for?: string; devices: Device[] }
@@ -11,13 +11,16 @@ export const Recorded = () => <>Each look is <a href="#/inspections">recorded</a
 
 const State = ({ of: p }: { of: Person }) => (p.suspended_for ? <span class="chip bad">Suspended</span> : p.online ? <span class="chip good">Online</span> : <span class="chip">Offline</span>);
 
+const find = (text: string) => ask<Person>('user', { tenant: tenant.value, ...(text.startsWith('@') ? { username: text.slice(1) } : { user: text }) })
+  .then((p) => { location.hash = toUser(p.id); }, (no: Error) => tell(no.message));
+
 export function Users() {
   const [after, pages] = usePages();
   return (
     <Page title="Users" says={<>In the order of the store. <Recorded /></>} asked={useAsk<Paged<Person>>('users', { tenant: tenant.value, after }, once)}>
       {(page) => (
         <>
-          <Asks field="Whole user id or @username" button="Find" does={(id) => { location.hash = toUser(id); }} />
+          <Asks field="Whole user id or @username" button="Find" does={find} />
           <Card>
             <Table of="Users" rows={page.items} none={['people', after || page.next ? 'Nobody is on this page.' : 'Nobody has signed in yet. “kith token ann --link” lets somebody in.']} columns={[
               ['User', (p) => <UserLink id={p.id} />], ['Name', (p) => <><bdi>{p.name}</bdi> <span class="faint">{p.username && `@${p.username}`}</span></>, 'long'],
@@ -33,16 +36,16 @@ export function Users() {
 
 export function User({ id }: { id: string }) {
   const asked = useAsk<Person>('user', { tenant: tenant.value, user: id }, once);
-  const does = (path: string, more: object, done: string) => void act(`user/${path}`, { tenant: tenant.value, user: asked.answer!.id, ...more }, done).then(asked.again);
+  const does = (path: string, more: object, done: string) => void act(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
   const signOut = (d?: Device) => {
     doubt.value = {
-      title: d ? `Sign out ${d.name ?? d.id}?` : 'Sign out all devices?', says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
+      title: d ? `Sign out ${d.name ?? d.id}?` : `Sign out all devices of ${id}?`, says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
       button: 'Sign out', does: () => does('sign-out', d ? { device: d.id } : { all: true }, 'Signed out.'),
     };
   };
   const suspend = () => {
     doubt.value = {
-      title: 'Suspend this account?', says: 'Until you reinstate them, they can only get a copy of their data or delete the account.', field: 'The reason, which they read',
+      title: `Suspend ${id}?`, says: 'Until you reinstate them, they can only get a copy of their data or delete the account.', field: 'The reason, which they read',
       button: 'Suspend', does: (reason) => does('suspend', { reason }, 'Suspended.'),
     };
   };
