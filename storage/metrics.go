@@ -120,7 +120,9 @@ var readings = []reading{
 	gauge("read_amplification", "Tables that a lookup may have to read.", func(m *pebble.Metrics) float64 { return float64(m.ReadAmp()) }),
 	gauge("tombstones", "Deletions that compactions have not removed yet.", func(m *pebble.Metrics) float64 { return float64(m.Keys.TombstoneCount) }),
 	gauge("snapshots", "Open snapshots; one of them is always open.", func(m *pebble.Metrics) float64 { return float64(m.Snapshots.Count) }),
-	gauge("disk_bytes", "Disk space used by the store.", func(m *pebble.Metrics) float64 { return float64(m.DiskSpaceUsage()) }),
+	gauge("disk_bytes", "Disk space used by the store.", func(m *pebble.Metrics) float64 {
+		return float64(m.DiskSpaceUsage() + max(m.WAL.Size, m.WAL.PhysicalSize) - m.WAL.PhysicalSize) // Pebble leaves out the growth of the open log.
+	}),
 }
 
 var (

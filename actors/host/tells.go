@@ -299,7 +299,7 @@ func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
 
 func (o *outbox) park(t *entity.Tell, reason string) {
 	o.core.metrics.parked.Inc()
-	o.core.Log.Error("a tell became a dead letter", "reason", reason)
+	o.core.Log.Error("something could not be delivered, and is a dead letter now", "for", t.Method(), "reason", reason)
 	o.leave(t, t.Park(reason, o.core.Now()))
 }
 

@@ -115,6 +115,9 @@ func topText(o console.Overview, earlier []monitor.Figures, p palette) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s on %s, up %v\n\n", p.paint(bold, "Kith"), o.Server.Version, o.Server.Name, o.At.Sub(o.Server.Started).Round(time.Second))
 	for _, n := range o.Notices {
+		if !n.Since.IsZero() {
+			n.What += ", since " + n.Since.Local().Format("15:04")
+		}
 		fmt.Fprintf(&b, "%s\n%s\n\n", p.paint(yellow, "! "+n.What), indented(printable(n.Why)))
 	}
 	for _, l := range topLines {

@@ -17,7 +17,6 @@ const (
 	SendMs      = "send_ms"       // from a message's arrival until it is durable
 	DiskMs      = "disk_ms"       // of one commit
 	DiskWorstMs = "disk_worst_ms" // of the slowest commit, which is one of many but may hold up most messages
-	DiskBusy    = "disk_busy"     // the share of the time in which a commit ran
 	DiskHangsMs = "disk_hangs_ms" // for how long the current commit has been running
 	Stalls      = "write_stalls"
 	Waiting     = "calls_waiting"
@@ -45,7 +44,6 @@ var sources = []struct {
 	{SendMs, socketSeconds, func(r reading, _ string) float64 { return r.methods[sendMethod].took.quantileMs(.99) }},
 	{DiskMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(.99) }},
 	{DiskWorstMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(1) }},
-	{DiskBusy, commitSeconds, func(r reading, metric string) float64 { return min(1, rate(r, metric)) }},
 	{DiskHangsMs, "kith_storage_commit_running_seconds", func(r reading, metric string) float64 { return 1000 * level(r, metric) }},
 	{Stalls, "kith_storage_write_stalls_total", increase},
 	{Waiting, "kith_host_unreleased", level},

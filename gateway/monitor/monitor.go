@@ -161,6 +161,9 @@ func (m *Monitor) Report(span string) (Report, error) {
 	lately := r.since(m.recent[0])
 	now, gone := lately.figures()
 	report := Report{At: r.at.UTC(), Now: now, BudgetMs: BudgetMs, Notices: append([]Notice{}, now.notices()...), Methods: lately.slowest()}
+	if now[SendMs] > BudgetMs { // Then the first notice says why.
+		report.Notices[0].Since = m.slowSince()
+	}
 	for _, metric := range gone {
 		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so the figures that need it are empty."})
 	}
@@ -168,6 +171,18 @@ func (m *Monitor) Report(span string) (Report, error) {
 		report.Methods, report.Chart = r.since(m.hour[0]).slowest(), m.chart(span, r)
 	}
 	return report, nil
+}
+
+// slowSince returns the first slow point after the last quick one. m.mu is held.
+func (m *Monitor) slowSince() (since time.Time) {
+	for _, p := range slices.Backward(m.past.Points["hour"]) {
+		if took, any := p.Figures[SendMs]; took > BudgetMs {
+			since = p.At
+		} else if any {
+			break
+		}
+	}
+	return since
 }
 
 // chart leaves out what a clock has written that was ahead. m.mu is held.

@@ -1,11 +1,13 @@
 package monitor
 
 import (
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -137,11 +139,33 @@ func TestATimeBeyondAllBucketsIsTheLastBound(t *testing.T) {
 func TestTheLogIsBounded(t *testing.T) {
 	var l Log
 	for size, want := range map[int]int{1: maxLogLines, maxLogBytes / 64: 64} {
-		for range 2 * maxLogLines {
-			fmt.Fprint(&l, strings.Repeat("1", size))
+		for i := range 2 * maxLogLines {
+			fmt.Fprintf(&l, "time,%*d", size, i)
 		}
 		if got := len(l.Lines()); got != want {
 			t.Errorf("%d lines of %d bytes, want %d", got, size, want)
 		}
+	}
+}
+
+func TestRepeatedLinesPushNothingOut(t *testing.T) {
+	var l Log
+	log := slog.New(slog.NewJSONHandler(&l, nil))
+	log.Info("started")
+	for range 2000 {
+		log.Error("again")
+	}
+	if text, err := json.Marshal(l.Lines()); err != nil || !regexp.MustCompile(`started.*"times":2000,[^{]*again"}]`).Match(text) {
+		t.Errorf("%.300s, %v", text, err)
+	}
+}
+
+func TestANoticeSaysSinceWhenMessagesAreSlow(t *testing.T) {
+	s := start(t, "", noon)
+	for _, took := range []float64{.15, .001, .15} {
+		s.run(5*time.Minute, took)
+	}
+	if got, want := s.report("").Notices[0].Since, noon.Add(10*time.Minute+every); !got.Equal(want) {
+		t.Errorf("since %v, want %v", got, want)
 	}
 }

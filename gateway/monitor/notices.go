@@ -1,13 +1,17 @@
 package monitor
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // A Notice is something that needs the operator.
 type Notice struct {
-	What   string `json:"what"`
-	Why    string `json:"why"`
-	Page   string `json:"page,omitempty"` // of the console, where there is more about it
-	Tenant string `json:"tenant,omitempty"`
+	What   string    `json:"what"`
+	Why    string    `json:"why"`
+	Page   string    `json:"page,omitempty"` // of the console, where there is more about it
+	Tenant string    `json:"tenant,omitempty"`
+	Since  time.Time `json:"since,omitzero"` // at least: only the last hour is searched
 }
 
 const (
@@ -37,7 +41,7 @@ func (f Figures) notices() (all []Notice) {
 	case f[CoresUsed] > busyCores*f[Cores] && f[Cores] > 0: // Then commits seem slow, too.
 		say("Messages are slow: the processor is busy", took+fmt.Sprintf("The server uses %.1f of %.0f cores.", f[CoresUsed], f[Cores]), "")
 	case f[DiskWorstMs]*commitsOfSend > f[SendMs]:
-		say("Messages are slow: they wait for the disk", took+fmt.Sprintf("The disk needs up to %.0f ms to make a write durable; a good one needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskWorstMs]), "storage")
+		say("Messages are slow: they wait for the disk", took+fmt.Sprintf("The slowest write took up to %.0f ms; a good disk needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskWorstMs]), "storage")
 	default:
 		say("Messages are slow", took+"It is neither the disk nor this server's use of the processor. Look at other programs on the machine, and at a webhook that checks messages.", "webhooks")
 	}

@@ -58,11 +58,12 @@ inConsole('in the console an operator mends a webhook, ends a session and makes 
   await page.sees('MessageSent');
   await page.follows('Overview');
   await page.follows('The webhook of demo fails');
-  await page.sees('the endpoint answered 502');
-  await page.presses('Try all now');
+  await page.sees('502 not delivered');
+  const hurry = await page.getByRole('button', { name: 'Try all now' }).elementHandle();
   hook.status = 200;
+  await hurry.evaluate((button) => button.click()); // It is gone if the server's own next attempt was quicker.
   await page.sees('0 conversations');
-  await page.presses('Send again', page.getByRole('row').filter({ hasText: /message.*delivered/ }));
+  await page.presses('Send again', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
   await until(2, () => hook.taken.length);
   assert.equal(hook.taken[0], hook.taken[1]);
 
@@ -86,7 +87,7 @@ inConsole('in the console an operator mends a webhook, ends a session and makes 
   await page.presses('Back up now');
   await page.getByRole('rowheader', { name: 'monday' }).waitFor();
   await page.follows('Overview');
-  await page.getByText('Start, Backup', { exact: true }).waitFor();
+  await until(true, async () => /Start.*Backup.*monday/s.test(await page.getByRole('img', { name: 'messages a second' }).textContent()));
 });
 
 inConsole('each page of the console has no barriers, and its curl works', async ({ page, says, talk }) => {

@@ -35,7 +35,7 @@ export function Chart({ past, until }: { past: Past; until: string }) {
     <section class="card chart">
       <header>
         <h2 class="grow">{near ? `${instant(near.at)} · disk ${number(near.figures.disk_ms)} ms · ${number(near.figures.cores_used)} cores` : 'Messages and how long they take'}</h2>
-        <span class="key a">{near && number(near.figures.messages_per_second)} a second</span><span class="key b">{near && number(near.figures.send_ms)} ms, p99</span>
+        <span class="key a">{near && number(near.figures.messages_per_second)} messages a second</span><span class="key b">{near && number(near.figures.send_ms)} ms, p99</span>
       </header>
       <svg ref={box} height={above + height + below} role="img" aria-label={`At most ${number(highest(past, 'messages_per_second'))} messages a second; the slowest took ${number(highest(past, 'send_ms'))} ms`}
         onPointerMove={(e) => { pointer.value = e.clientX - box.current!.getBoundingClientRect().left - side; }} onPointerLeave={() => { pointer.value = undefined; }}>

@@ -10,7 +10,7 @@ interface Webhook { configured: boolean; host: string; failures: number; waiting
 
 const often = () => 2000;
 
-const Answer = ({ to: a }: { to: Attempt }) => <><span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span> {a.error ?? 'delivered'}</>;
+const Answer = ({ to: a }: { to: Attempt }) => <><span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span> {a.error?.replace(/^the endpoint answered \d+/, 'not delivered') ?? 'delivered'}</>;
 
 export function Webhooks() {
   const asked = useAsk<Webhook>('webhooks', { tenant: tenant.value }, often);
@@ -33,7 +33,7 @@ export function Webhooks() {
   );
 }
 
-interface Letter { from: string; method: string; reason: string; sent: string; parked_at?: string }
+interface Letter { from: string; number: number; method: string; reason: string; sent: string; parked_at?: string }
 
 export function DeadLetters() {
   const asked = useAsk<{ total: number; letters: Letter[] }>('deadletters', undefined, once);
@@ -45,7 +45,7 @@ export function DeadLetters() {
       {({ total, letters }) => (
         <Card title={total > letters.length ? `The first ${number(letters.length)} of ${number(total)}` : undefined}>
           <Table of="Dead letters" rows={letters} none={['check', 'There are none.']} columns={[
-            ['For', (l) => l.method], ['From', (l) => l.from], ['Why', (l) => l.reason, 'long'], ['Sent', (l) => instant(l.sent), 'num'], ['Given up', (l) => instant(l.parked_at), 'num'],
+            ['For', (l) => l.method], ['From', (l) => l.from], ['Number or seq', (l) => l.number, 'num'], ['Why', (l) => l.reason, 'long'], ['Sent', (l) => instant(l.sent), 'num'], ['Given up', (l) => instant(l.parked_at), 'num'],
           ]} />
         </Card>
       )}

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 
-export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'disk_busy' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes';
+export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes';
 export type Figures = Partial<Record<Figure, number>>;
 export interface Point { at: string; figures: Figures }
 export interface Past { from: string; step_seconds: number; points: Point[]; marks: { at: string; what: 'start' | 'backup'; name: string; took_ms?: number }[] }
@@ -10,7 +10,7 @@ export interface Past { from: string; step_seconds: number; points: Point[]; mar
 export interface Report {
   server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
   at: string;
-  notices: { what: string; why: string; page?: string; tenant?: string }[];
+  notices: { what: string; why: string; page?: string; tenant?: string; since?: string }[];
   now: Figures;
   budget_ms: number;
   dead_letters: number;

@@ -9,7 +9,7 @@ import { Icon, Logo, type IconName } from '../look/icons.tsx';
 import { enter, leave, outside, tenant, useAsk } from './ask.ts';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
-import { lasting, number, report, type Report } from './figures.ts';
+import { lasting, report, type Report } from './figures.ts';
 import { Overview, span } from './overview.tsx';
 import { Above, doubt } from './parts.tsx';
 import { Configuration, Log } from './process.tsx';
@@ -70,7 +70,7 @@ function Side({ at, silent }: { at: Place; silent: boolean }) {
         {places.filter((p) => p.All !== Mailbox || server.mailbox).map((p) => (
           <>
             {p.under && <h2>{p.under}</h2>}
-            <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}><Icon name={p.icon} /><span class="grow">{p.name}</span>{Boolean(badges[p.path]) && <span class="badge now">{number(badges[p.path])}</span>}</a>
+            <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}><Icon name={p.icon} /><span class="grow">{p.name}</span>{Boolean(badges[p.path]) && <span class="badge now">{badges[p.path]! > 999 ? '999+' : badges[p.path]}</span>}</a>
           </>
         ))}
       </div>

@@ -5,7 +5,7 @@ import { Icon } from '../look/icons.tsx';
 import { once, tenant, useAsk, type Asked } from './ask.ts';
 import { Chart, Spark } from './chart.tsx';
 import { bytes, number, report, size, type Figure, type Report } from './figures.ts';
-import { Card, Page, Table, Tabs } from './parts.tsx';
+import { Card, Notice, Page, Table, Tabs } from './parts.tsx';
 import type { Tables } from './storage.tsx';
 
 export const span = signal('hour');
@@ -20,11 +20,11 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
         <>
           {notices.length > 0 && (
             <section class="todo" aria-label="Needs you">
-              {notices.map((n) => <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}><Icon name="warn" /><span class="grow"><b>{n.what}.</b> {n.why}</span>{n.page && <Icon name="next" small />}</a>)}
+              {notices.map((n) => <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}><Icon name="warn" /><Notice {...n} />{n.page && <Icon name="next" small />}</a>)}
             </section>
           )}
           <div class="figs">
-            <Fig name="Connected" figure="connected" unit="" hint="open sockets" />
+            <Fig name="Connected" figure="connected" unit="" hint="sockets; HTTP is not counted" />
             <Fig name="Messages" figure="messages_per_second" unit="a second" hint="in the last half minute" />
             <Fig name="Send to durable" figure="send_ms" unit="ms, p99" hint={`budget ${budget_ms} ms`} />
             <Fig name="Free disk" figure="free_bytes" hint={`the store has ${bytes(now.store_bytes)}`} />
@@ -62,9 +62,9 @@ function Largest() {
 }
 
 function Slowest() {
-  const [{ methods, budget_ms }, all] = [report.value, useSignal(false)];
+  const [{ methods, budget_ms, at, server }, all] = [report.value, useSignal(false)];
   return (
-    <Card title="Slowest methods this hour" beside={methods.length > few && <button class="button little plain" onClick={() => { all.value = !all.value; }}>{all.value ? 'Fewer' : 'All methods'}</button>}>
+    <Card title={`Slowest methods ${Date.parse(at) - Date.parse(server.started) < 3_600_000 ? 'since the start' : 'this hour'}`} beside={methods.length > few && <button class="button little plain" onClick={() => { all.value = !all.value; }}>{all.value ? 'Fewer' : 'All methods'}</button>}>
       <Table of="Methods" rows={all.value ? methods : methods.slice(0, few)} none={['pulse', 'Nobody has called a method yet.']} columns={[
         ['Method', (m) => m.name], ['Calls', (m) => number(m.calls), 'num'], ['p50', (m) => number(m.p50_ms), 'num'],
         ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{number(m.p99_ms)}</span>, 'num'], ['Refused', (m) => number(m.refused), 'num'],

@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { ask, curl, tenant, type Asked } from './ask.ts';
-import { report } from './figures.ts';
+import { minute, report, type Report } from './figures.ts';
 
 interface PageProps<T> { title: string; says?: ComponentChildren; tools?: ComponentChildren; asked: Asked<T>; children: (answer: T) => ComponentChildren }
 
@@ -21,12 +21,14 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
         <button class="button little" onClick={() => copy().then(() => tell('Copied. Run it on the server’s machine.'), () => tell(command))}><Icon name="copy" small />Copy as curl</button>
       </header>
       {says && <p class="lead"><span>{says}</span></p>}
-      {notices.map((n) => <p class="strip"><Icon name="warn" /><span><b>{n.what}.</b> {n.why}</span></p>)}
+      {notices.map((n) => <p class="strip"><Icon name="warn" /><Notice {...n} /></p>)}
       {asked.failed && <p class="strip" role="alert"><Icon name="warn" />{asked.failed}{asked.answer && ' What you see is from before.'}</p>}
       {asked.answer && children(asked.answer)}
     </>
   );
 }
+
+export const Notice = ({ what, why, since }: Report['notices'][0]) => <span class="grow"><b>{what}{since && `, since ${minute(since)}`}.</b> {why}</span>;
 
 export const Card = ({ title, beside, children }: { title?: string; beside?: ComponentChildren; children: ComponentChildren }) => (
   <section class="card part">{title && <header><h2 class="grow">{title}</h2>{beside}</header>}{children}</section>

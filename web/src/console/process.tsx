@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals';
 import { useAsk } from './ask.ts';
-import { instant } from './figures.ts';
+import { instant, number } from './figures.ts';
 import { Card, Page, Table, Tabs, useFilter } from './parts.tsx';
 
-interface Line { time: string; level: string; msg: string }
+interface Line { time: string; times: number; level: string; msg: string }
 
 const trouble: Record<string, string> = { WARN: 'warn', ERROR: 'bad' };
 
-const details = ({ time: _time, level: _level, msg: _msg, ...more }: Line) => Object.entries(more).map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join('  ');
+const details = ({ time: _time, times: _times, level: _level, msg: _msg, ...more }: Line) => Object.entries(more).map(([key, value]) => `${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join('  ');
 
 export function Log() {
   const [[filter, has], which] = [useFilter(), useSignal('all')];
@@ -22,7 +22,7 @@ export function Log() {
           <Card>
             <Table of="Log" rows={lines.filter((l) => has(l) && (only === 'all' || trouble[l.level])).reverse()} none={['file', lines.length ? 'No line matches.' : 'Nothing was logged.']} columns={[
               ['When', (l) => instant(l.time)], ['Level', (l) => <span class={`chip ${trouble[l.level] ?? ''}`}>{l.level.toLowerCase()}</span>],
-              ['Message', (l) => <>{l.msg}<p><code class="lines soft">{details(l)}</code></p></>, 'long'],
+              ['Message', (l) => <>{l.msg} {l.times > 1 && <span class="chip">{number(l.times)} times</span>}<p><code class="lines soft">{details(l)}</code></p></>, 'long'],
             ]} />
           </Card>
         </>

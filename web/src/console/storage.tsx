@@ -16,7 +16,7 @@ export function Storage() {
       {({ counted, at, tables }) => (
         <>
           <Facts all={{
-            'On disk': bytes(now.store_bytes), Free: bytes(now.free_bytes), 'Write to disk': `${number(now.disk_ms)} ms, p99`, 'Time spent writing': `${number(now.disk_busy && 100 * now.disk_busy)} %`,
+            'On disk': bytes(now.store_bytes), Free: bytes(now.free_bytes), 'Write to disk': `${number(now.disk_ms)} ms, p99`,
             Counted: counted < 1 ? <span class="chip warn">{Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}</span> : instant(at),
           }} />
           <div class="asks">{filter}</div>

@@ -39,7 +39,7 @@ export function User({ id }: { id: string }) {
   const does = (path: string, more: object, done: string) => void act(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
   const signOut = (d?: Device) => {
     doubt.value = {
-      title: d ? `Sign out ${d.name ?? d.id}?` : `Sign out all devices of ${id}?`, says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
+      title: d ? `Sign ${id} out on “${d.name ?? d.id}”?` : `Sign out all devices of ${id}?`, says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
       button: 'Sign out', does: () => does('sign-out', d ? { device: d.id } : { all: true }, 'Signed out.'),
     };
   };
