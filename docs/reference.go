@@ -70,13 +70,17 @@ func (s *site) methodPage(m *method) string {
 	s.message(&b, m.rpc.Output(), nil)
 	b.line("\n## Events that can follow\n")
 	if len(m.Events) > 0 {
-		b.line("| Event | Meaning |\n| --- | --- |")
+		b.line("| Event | Arrives as | Meaning |\n| --- | --- | --- |")
 	}
 	for _, name := range m.Events {
-		b.line("| `%s` | %s |", name, cell(firstSentence(s.comment(s.events[name]))))
+		as := "`publication`"
+		if class(s.events[name]) == pb.Class_SIGNAL {
+			as = "`message`, a [signal](sync.md#signals)"
+		}
+		b.line("| `%s` | %s | %s |", name, as, cell(firstSentence(s.comment(s.events[name]))))
 	}
 	if len(m.Later) > 0 {
-		b.line("\nAfter the reply, also in other logs: %s.", codes(m.Later))
+		b.line("\nIn some cases, later or in other logs: %s.", codes(m.Later))
 	} else if len(m.Events) == 0 {
 		b.line("None.")
 	}
