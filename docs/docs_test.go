@@ -50,6 +50,17 @@ func TestEveryMethodAndEventHasAComment(t *testing.T) {
 	}
 }
 
+// Clients repeat such a call, and hold back those after it.
+func TestNoQuotaIsRefusedAsIfItWouldPass(t *testing.T) {
+	for _, m := range newSite(example()).methods {
+		for _, refusal := range m.Refusals {
+			if !m.Gateway && strings.HasPrefix(refusal, "exhausted") {
+				t.Errorf("%s: %s; use entity.TooLarge", m.Name, refusal)
+			}
+		}
+	}
+}
+
 // The scripts have the real outcomes of calls. If this fails after `make generate`, then
 // tools/generate/effects.go cannot follow the way in which a handler is written.
 func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {

@@ -46,7 +46,7 @@ func Seatable(tx *entity.Tx, user string) error {
 	case ok && m.UserId != user:
 		return entity.Errorf(entity.Conflict, "%s cannot be in this conversation, because their number belongs to another member", user)
 	case len(m.GetReadable()) >= maxIntervals:
-		return entity.Errorf(entity.Exhausted, "%s has joined and left this conversation too often", user)
+		return entity.Errorf(entity.TooLarge, "%s has joined and left this conversation too often", user)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ const (
 	Conflict                 // It contradicts the current state, for instance another body for the same request id.
 	TooLarge                 // It exceeds a limit, which the message names.
 	Expired                  // It is too late for this.
-	Exhausted                // There were too many requests. Try later.
+	Exhausted                // There were too many requests just now. Clients retry by themselves, so a quota is TooLarge.
 	Overloaded               // The server is overloaded and did nothing. Try again with the same request id.
 	Unsupported              // There is no such method or media type.
 	Damaged                  // The disk has damaged the stored data. Only a backup has it.

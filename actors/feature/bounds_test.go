@@ -225,7 +225,7 @@ func TestWhoeverForwardsAMessageAgainAndAgainIsStopped(t *testing.T) {
 	if refused := forward(who[0], seq, seq, seq); refused != nil {
 		t.Fatal(refused)
 	}
-	if refused := forward(who[0], seq); refused == nil || refused.Code != entity.Exhausted {
+	if refused := forward(who[0], seq); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("the message was forwarded above the limit: %v", refused)
 	}
 	if refused := forward(who[0], seq+1); refused != nil { // The copies of a copy are not counted.

@@ -65,7 +65,7 @@ func TestAConsentCanAlwaysBeWithdrawn(t *testing.T) {
 	for n := 0; ; n++ {
 		_, refused := s.try(alice, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 		if refused != nil {
-			if refused.Code != entity.Exhausted || n < 100 {
+			if refused.Code != entity.TooLarge || n < 100 {
 				t.Errorf("after %d times: %v", n, refused)
 			}
 			break

@@ -98,7 +98,7 @@ func TestNumbersCannotBeTriedOneAfterTheOther(t *testing.T) {
 			next++
 		}
 		if _, refused := s.try(eve, "Contacts.Import", req); refused != nil {
-			if refused.Code != entity.Exhausted {
+			if refused.Code != entity.TooLarge {
 				t.Errorf("after %d numbers: %v", tried, refused)
 			}
 			break

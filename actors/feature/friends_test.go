@@ -45,7 +45,7 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 		switch {
 		case i < 3 && !reply.GetWrong():
 			t.Errorf("guess %d: %v, %v; want that it is wrong", i+1, reply, out.Err)
-		case i >= 3 && (out.Err == nil || out.Err.Code != entity.Exhausted):
+		case i >= 3 && (out.Err == nil || out.Err.Code != entity.TooLarge):
 			t.Errorf("guess %d: %v, %v; want a refusal, whether or not it is right", i+1, reply, out.Err)
 		}
 	}

@@ -520,7 +520,7 @@ func (x *AskFriendRequest) GetAnswers() []string {
 type AskFriendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
-	// refuses further ones (exhausted).
+	// refuses further ones (too_large).
 	Wrong         bool `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

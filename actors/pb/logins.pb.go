@@ -1085,8 +1085,8 @@ func (x *EnterRequest) GetDataCentre() bool {
 // A Region is roughly where a network is.
 type Region struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Latitude      int32                  `protobuf:"zigzag32,1,opt,name=latitude,proto3" json:"latitude,omitempty"` // Whole degrees, like the longitude.
-	Longitude     int32                  `protobuf:"zigzag32,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	Latitude      int64                  `protobuf:"varint,1,opt,name=latitude,proto3" json:"latitude,omitempty"` // Whole degrees, like the longitude.
+	Longitude     int64                  `protobuf:"varint,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	RadiusKm      uint32                 `protobuf:"varint,3,opt,name=radius_km,json=radiusKm,proto3" json:"radius_km,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1122,14 +1122,14 @@ func (*Region) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *Region) GetLatitude() int32 {
+func (x *Region) GetLatitude() int64 {
 	if x != nil {
 		return x.Latitude
 	}
 	return 0
 }
 
-func (x *Region) GetLongitude() int32 {
+func (x *Region) GetLongitude() int64 {
 	if x != nil {
 		return x.Longitude
 	}
@@ -2268,8 +2268,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"dataCentre\"_\n" +
 	"\x06Region\x12\x1a\n" +
-	"\blatitude\x18\x01 \x01(\x11R\blatitude\x12\x1c\n" +
-	"\tlongitude\x18\x02 \x01(\x11R\tlongitude\x12\x1b\n" +
+	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
+	"\tlongitude\x18\x02 \x01(\x03R\tlongitude\x12\x1b\n" +
 	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\x9c\x01\n" +
 	"\rEnterResponse\x12\x1b\n" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\x12\x18\n" +

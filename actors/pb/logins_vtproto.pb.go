@@ -1694,12 +1694,12 @@ func (m *Region) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x18
 	}
 	if m.Longitude != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint32(m.Longitude)<<1)^uint32((m.Longitude>>31))))
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Longitude))
 		i--
 		dAtA[i] = 0x10
 	}
 	if m.Latitude != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint32(m.Latitude)<<1)^uint32((m.Latitude>>31))))
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Latitude))
 		i--
 		dAtA[i] = 0x8
 	}
@@ -2997,10 +2997,10 @@ func (m *Region) SizeVT() (n int) {
 	var l int
 	_ = l
 	if m.Latitude != 0 {
-		n += 1 + protohelpers.SizeOfZigzag(uint64(m.Latitude))
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Latitude))
 	}
 	if m.Longitude != 0 {
-		n += 1 + protohelpers.SizeOfZigzag(uint64(m.Longitude))
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Longitude))
 	}
 	if m.RadiusKm != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RadiusKm))
@@ -5444,7 +5444,7 @@ func (m *Region) UnmarshalVT(dAtA []byte) error {
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Latitude", wireType)
 			}
-			var v int32
+			m.Latitude = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -5454,18 +5454,16 @@ func (m *Region) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				v |= int32(b&0x7F) << shift
+				m.Latitude |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
-			v = int32((uint32(v) >> 1) ^ uint32(((v&1)<<31)>>31))
-			m.Latitude = v
 		case 2:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Longitude", wireType)
 			}
-			var v int32
+			m.Longitude = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -5475,13 +5473,11 @@ func (m *Region) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				v |= int32(b&0x7F) << shift
+				m.Longitude |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
-			v = int32((uint32(v) >> 1) ^ uint32(((v&1)<<31)>>31))
-			m.Longitude = v
 		case 3:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field RadiusKm", wireType)

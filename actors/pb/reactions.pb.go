@@ -27,8 +27,8 @@ type ReactRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"`
+	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`    // Of the message. It must be set.
+	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"` // All of the caller's reactions to it; empty: remove them.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -91,10 +91,9 @@ func (x *ReactRequest) GetEmoji() []string {
 	return nil
 }
 
-// Seq of the change; 0: the caller's reactions were already the same.
 type ReactResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of the change; 0: the caller's reactions were already the same.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

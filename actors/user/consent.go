@@ -51,7 +51,7 @@ func Record(tx *entity.Tx, purpose string, version uint32, given bool) error {
 		key = pb.ConsentKey{Purpose: purpose, Room: maxEntries + 1}
 	}
 	if key.Room--; given && key.Room < 2 {
-		return entity.Errorf(entity.Exhausted, "you have changed this consent too often; it can only be withdrawn now")
+		return entity.Errorf(entity.TooLarge, "you have changed this consent too often; it can only be withdrawn now")
 	}
 	entry := &pb.Consent{Given: given, Version: version, At: tx.Now().UnixMilli()}
 	if tx.Caller().Ref() == tx.Self() { // Otherwise it is a guardian, whose device is their own business.

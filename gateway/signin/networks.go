@@ -68,5 +68,5 @@ func (n network) region() *pb.Region {
 	if at == nil {
 		return nil
 	}
-	return &pb.Region{Latitude: int32(math.Round(at.Latitude)), Longitude: int32(math.Round(at.Longitude)), RadiusKm: at.RadiusKm + roundedKm}
+	return &pb.Region{Latitude: int64(math.Round(at.Latitude)), Longitude: int64(math.Round(at.Longitude)), RadiusKm: at.RadiusKm + roundedKm}
 }

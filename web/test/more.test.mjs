@@ -1,6 +1,7 @@
 // What people do with messages besides writing and reading them.
 
 import { story } from './story.mjs';
+import { until } from './world.mjs';
 
 story('people vote, see how the vote stands, and that it is over', async (world) => {
   const ann = await world.person('Ann');
@@ -36,4 +37,17 @@ story('who is mentioned learns it, and what was to be sent later can be sent now
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
   await ann.page.getByRole('button', { name: 'Send now' }).click();
   await bob.row('Lunch').getByTitle('You are mentioned').waitFor();
+});
+
+story('a limit is said, and holds back no message', async (world) => {
+  const ann = await world.person('Ann');
+  for (let i = 0; i < 6; i++) {
+    await world.group(`Club ${i}`, ann);
+    await ann.row(`Club ${i}`).click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).click();
+  }
+  await ann.page.getByText(/at most 5 dialogs can be pinned/i).waitFor();
+  await ann.opens('Club 5');
+  await ann.writes('Still here');
+  await until(true, async () => JSON.stringify(await ann.call('Dialogs.List')).includes('Still here'));
 });

@@ -49,7 +49,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := againAt(tx, last); again != 0 {
-		return nil, entity.Errorf(entity.Exhausted, "you have asked for a copy lately; you can ask again from %s on", instant(again))
+		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", instant(again))
 	}
 	from := tx.Now().Add(exportDelay.Of(tx))
 	row := &pb.AskedExport{

@@ -101,7 +101,7 @@ func count(tx *entity.Tx, by int) error {
 	book := books.Edit(tx)
 	n, most := int(book.Contacts)+by, maxContacts.Of(tx)
 	if by > 0 && n > most {
-		return entity.Errorf(entity.Exhausted, "you have %d contacts, which is the limit; remove somebody first", most)
+		return entity.Errorf(entity.TooLarge, "you have %d contacts, which is the limit; remove somebody first", most)
 	}
 	book.Contacts = uint32(n)
 	books.Put(tx, book)

@@ -99,9 +99,9 @@ func charge(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	book.Imported += uint32(fresh)
 	switch stored := maxContacts.Of(tx); {
 	case int(book.Lookups) > most:
-		return entity.Errorf(entity.Exhausted, "you have looked for too many phone numbers; try again in some days")
+		return entity.Errorf(entity.TooLarge, "you have looked for too many phone numbers; try again in some days")
 	case int(book.Imported) > stored:
-		return entity.Errorf(entity.Exhausted, "at most %d contacts can be imported", stored)
+		return entity.Errorf(entity.TooLarge, "at most %d contacts can be imported", stored)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func setPinned(tx *entity.Tx, req *pb.SetPinnedRequest) (*pb.SetPinnedResponse, 
 	row, _ := pinned.Get(tx)
 	isPinned := slices.Contains(row.GetConversationIds(), req.ConversationId)
 	if most := maxPinnedDialogs.Of(tx); req.Place > 0 && !isPinned && len(row.GetConversationIds()) >= most {
-		return nil, entity.Errorf(entity.Exhausted, "at most %d dialogs can be pinned", most)
+		return nil, entity.Errorf(entity.TooLarge, "at most %d dialogs can be pinned", most)
 	}
 	place(tx, req.ConversationId, req.Place)
 	return &pb.SetPinnedResponse{}, nil

@@ -84,11 +84,11 @@ func mayAsk(tx *entity.Tx, other entity.Caller) error {
 	}
 	switch {
 	case wrong >= maxWrong:
-		return entity.Errorf(entity.Exhausted, "you have given this person %d wrong answers; try again tomorrow", wrong)
+		return entity.Errorf(entity.TooLarge, "you have given this person %d wrong answers; try again tomorrow", wrong)
 	case made >= maxAsked.Of(tx):
-		return entity.Errorf(entity.Exhausted, "you have asked %d people within a day; try again tomorrow", made)
+		return entity.Errorf(entity.TooLarge, "you have asked %d people within a day; try again tomorrow", made)
 	case open >= maxPending.Of(tx):
-		return entity.Errorf(entity.Exhausted, "%d people have not answered you yet; withdraw some of your requests first", open)
+		return entity.Errorf(entity.TooLarge, "%d people have not answered you yet; withdraw some of your requests first", open)
 	}
 	return requireRoom(tx)
 }
@@ -99,7 +99,7 @@ func requireRoom(tx *entity.Tx) error {
 		n++
 	}
 	if n >= most {
-		return entity.Errorf(entity.Exhausted, "you have %d friends, which is the limit; remove somebody first", n)
+		return entity.Errorf(entity.TooLarge, "you have %d friends, which is the limit; remove somebody first", n)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func sendInvitation(tx *entity.Tx, user string, by *pb.Member) error {
 			n++
 		}
 		if n >= most {
-			return entity.Errorf(entity.Exhausted, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
+			return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
 		}
 	}
 	if banned(tx, user) {

@@ -187,7 +187,7 @@ func requireRoom(tx *entity.Tx, more int) error {
 		most = maxSubscribers.Of(tx)
 	}
 	if int(info.GetMembers())+more > most {
-		return entity.Errorf(entity.Exhausted, "a %s can have at most %d members", conversation.Noun(info), most)
+		return entity.Errorf(entity.TooLarge, "a %s can have at most %d members", conversation.Noun(info), most)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func requireRoomForAdmin(tx *entity.Tx, info *pb.Conversation) error {
 		admins++
 	}
 	if admins >= most {
-		return entity.Errorf(entity.Exhausted, "a %s can have at most %d admins, including the owner", conversation.Noun(info), most)
+		return entity.Errorf(entity.TooLarge, "a %s can have at most %d admins, including the owner", conversation.Noun(info), most)
 	}
 	return nil
 }

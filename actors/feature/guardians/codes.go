@@ -97,7 +97,7 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 	case guardian.UsesDevice || minor.UsesDevice || me.Device == code.DeviceId:
 		return nil, entity.Errorf(entity.Denied, "accept this on a device of your own, which the minor does not use")
 	case guardian.Full:
-		return nil, entity.Errorf(entity.Exhausted, "nobody can be the guardian of more than %d people", maxWards)
+		return nil, entity.Errorf(entity.TooLarge, "nobody can be the guardian of more than %d people", maxWards)
 	case !minor.NeedsGuardian:
 		return nil, entity.Errorf(entity.Conflict, "%s does not need a guardian any more", code.UserId)
 	}

@@ -141,7 +141,7 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	case sent.Content == nil:
 		return nil, entity.Errorf(entity.NotFound, "message %d was edited while you were not a member", seq)
 	case len(made.GetCopies()) >= maxCopies:
-		return nil, entity.Errorf(entity.Exhausted, "one person can forward a message at most %d times", maxCopies)
+		return nil, entity.Errorf(entity.TooLarge, "one person can forward a message at most %d times", maxCopies)
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
 		return &pb.ForwardedMessage{ConversationId: from.ConversationId, Seq: from.Seq, Content: sent.Content, Forwarded: sent.Forwarded}, nil

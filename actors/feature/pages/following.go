@@ -108,7 +108,7 @@ func admit(tx *entity.Tx, owner, id string) error {
 		return err
 	}
 	if most := maxFollowers.Of(tx); int(conversation.Of(tx).GetMembers()) > most { // The owner is a member, too.
-		return entity.Errorf(entity.Exhausted, "a person can have at most %d followers", most)
+		return entity.Errorf(entity.TooLarge, "a person can have at most %d followers", most)
 	}
 	door := doors.Edit(tx, doorKey(tx, id))
 	door.Asked, door.Refused = false, false

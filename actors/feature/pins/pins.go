@@ -44,7 +44,7 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 		pinned++
 	}
 	if most := maxPins.Of(tx); pinned >= most {
-		return nil, entity.Errorf(entity.Exhausted, "a conversation has at most %d pinned messages", most)
+		return nil, entity.Errorf(entity.TooLarge, "a conversation has at most %d pinned messages", most)
 	}
 	seq := tx.Emit(&pb.Pinned{Seq: req.Seq})
 	pins.Put(tx, key, &pb.PinnedMessage{By: me.Number, At: tx.Now().UnixMilli(), Seq: seq})

@@ -23,7 +23,7 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	n, most := 0, maxBlocked.Of(tx)
 	for range user.Blocked.Scan(tx, nil) {
 		if n++; n >= most {
-			return nil, entity.Errorf(entity.Exhausted, "at most %d people can be blocked; unblock somebody first", most)
+			return nil, entity.Errorf(entity.TooLarge, "at most %d people can be blocked; unblock somebody first", most)
 		}
 	}
 	user.Blocked.Put(tx, key, &pb.BlockedPerson{UserId: req.UserId, At: tx.Now().UnixMilli()})

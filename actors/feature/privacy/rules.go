@@ -74,7 +74,7 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 		changed = changed || change
 	}
 	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most {
-		return nil, entity.Errorf(entity.Exhausted, "at most %d people can be excepted from one rule; choose another audience instead", most)
+		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted from one rule; choose another audience instead", most)
 	}
 	if changed {
 		user.Rules.Put(tx, key, rule)

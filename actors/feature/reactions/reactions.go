@@ -134,7 +134,7 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 		}
 	}
 	if most := maxByMessage.Of(tx); len(all.Emoji) > max(most, kinds) {
-		return nil, entity.Errorf(entity.Exhausted, "a message has at most %d different reactions", most)
+		return nil, entity.Errorf(entity.TooLarge, "a message has at most %d different reactions", most)
 	}
 	if len(all.Emoji) == 0 {
 		counts.Delete(tx, key)

@@ -86,7 +86,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 	case ok && tx.Head().Message < last.from:
 		keepings.Delete(tx, last.key()) // The section contains no messages.
 	case len(stretches.Of(tx)) >= maxStretches:
-		return nil, entity.Errorf(entity.Exhausted, "the time was changed too often; try again when older messages have been deleted")
+		return nil, entity.Errorf(entity.TooLarge, "the time was changed too often; try again when older messages have been deleted")
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})
 	keepings.Put(tx, pb.KeepingKey{Seq: seq}, &pb.Keeping{Seconds: req.Seconds})

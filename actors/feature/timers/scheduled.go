@@ -30,7 +30,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 		n++
 	}
 	if most := maxScheduled.Of(tx); n >= most {
-		return nil, entity.Errorf(entity.Exhausted, "you can have at most %d scheduled messages in a conversation", most)
+		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d scheduled messages in a conversation", most)
 	}
 	head := waitingHead.Edit(tx)
 	head.Id++

@@ -39,7 +39,7 @@ func add(tx *entity.Tx, req *todospb.AddRequest) (*todospb.AddResponse, error) {
 		open++
 	}
 	if most := maxTodos.Of(tx); open >= most {
-		return nil, entity.Errorf(entity.Exhausted, "a conversation can have at most %d open todos; finish one first", most)
+		return nil, entity.Errorf(entity.TooLarge, "a conversation can have at most %d open todos; finish one first", most)
 	}
 	seq := tx.Emit(&todospb.TodoAdded{})
 	todos.Put(tx, todospb.TodoKey{Seq: seq}, &todospb.Todo{Text: req.Text, Member: me.Number})

@@ -2199,7 +2199,7 @@ export interface AskFriendRequest {
 export interface AskFriendResponse {
   /**
    * An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
-   * refuses further ones (exhausted).
+   * refuses further ones (too_large).
    */
   wrong?: boolean;
 }
@@ -3233,12 +3233,14 @@ export type ProfileChanged = Record<string, never>;
 export interface ReactRequest {
   conversation_id: number;
   request_id?: string;
+  /** Of the message. It must be set. */
   seq?: number;
+  /** All of the caller's reactions to it; empty: remove them. */
   emoji?: string[];
 }
 
-/** Seq of the change; 0: the caller's reactions were already the same. */
 export interface ReactResponse {
+  /** Of the change; 0: the caller's reactions were already the same. */
   seq?: number;
 }
 
