@@ -117,3 +117,20 @@ func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
 	eve.refused(stolen, entity.Exhausted)
 	ann.refused(&pb.RefreshRequest{RequestId: "2", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
 }
+
+func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app()
+	for range 5 {
+		w.pass(7 * time.Hour)
+		ann.signIn(annMail)
+	}
+	whole, paged, pages := ann.do(&pb.SecurityLogRequest{}), &pb.SecurityLogResponse{}, 0
+	for ; pages == 0 || paged.Cursor != ""; pages++ {
+		next := ann.do(&pb.SecurityLogRequest{Cursor: paged.Cursor, Limit: 1}).(*pb.SecurityLogResponse)
+		paged.Cursor, paged.Entries = next.Cursor, append(paged.Entries, next.Entries...)
+	}
+	if pages < 5 || !proto.Equal(paged, whole) {
+		t.Errorf("%d pages have %v, want %v", pages, paged, whole)
+	}
+}

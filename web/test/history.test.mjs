@@ -17,6 +17,7 @@ story('scrolling up 5,000 messages while others write: the text in view does not
     await Promise.all(Array.from({ length: 500 }, (_, n) => bob.says(talk, `m-${i + n} ${'of some length '.repeat((i + n) % 7)}`)));
   }
   await bob.says(talk, 'Do you remember?', { reply: { seq: first } });
+  await ann.row('Do you remember?').waitFor(); // A flood has a story of its own.
   await ann.opens('Bob'); // It opens where she stopped reading.
   await until(true, () => isInView(ann, 'The first message'));
   await goToNewest(ann);
