@@ -92,9 +92,9 @@ func shut(tx *entity.Tx, info *pb.Conversation, user string) {
 }
 
 // showMarker writes the marker of a member again. So a device that synchronizes learns how far
-// they had read before others could see it.
+// they had read before others could see it. Expired messages count as read, also without a marker.
 func showMarker(tx *entity.Tx, m *pb.Member) {
-	if key := (pb.MarkerKey{Member: m.Number}); Markers.Has(tx, key) {
+	if key := (pb.MarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastGone.Has(tx) {
 		Markers.Put(tx, key, Markers.Edit(tx, key))
 	}
 }

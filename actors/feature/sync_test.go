@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -192,5 +193,21 @@ func TestSharingReachesEveryConversation(t *testing.T) {
 	do[*pb.SetSharingResponse](s, alice, "Receipts.SetSharing", &pb.SetSharingRequest{On: true})
 	if n := off(); n != 0 {
 		t.Errorf("in %d conversations alice's read receipts are still off", n)
+	}
+}
+
+func TestASyncTellsOfARequestThatIsAcceptedAfterItsMessagesHaveExpired(t *testing.T) {
+	s := newServer(t)
+	ann, dan := caller(1, "ann"), caller(1, "dan")
+	id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "dan"}).ConversationId
+	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: id, Seconds: 24 * 3600})
+	seq := s.send(ann, id, "hello")
+	if err := s.Advance(48 * time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	_, token, _ := s.syncs(ann, "", &pb.SyncRequest{})
+	do[*pb.AcceptDirectResponse](s, dan, "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: id})
+	if got, _, _ := s.syncs(ann, token, &pb.SyncRequest{}); len(got) != 1 || got[0].Dialog.State.PeerRead != seq {
+		t.Errorf("the sync has %v, want peer_read %d, as in the list", got, seq)
 	}
 }
