@@ -1,5 +1,6 @@
 // What people do with messages besides writing and reading them.
 
+import assert from 'node:assert/strict';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
@@ -50,4 +51,23 @@ story('a limit is said, and holds back no message', async (world) => {
   await ann.opens('Club 5');
   await ann.writes('Still here');
   await until(true, async () => JSON.stringify(await ann.call('Dialogs.List')).includes('Still here'));
+});
+
+story('a reaction does not vanish for a moment when the server acknowledges it', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.reader('Bob');
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'Tea?');
+  await ann.opens('Bob');
+  await ann.sees('Tea?');
+  await ann.writes('One moment'); // When it has arrived, the page has all that it has asked for before.
+  const arrives = (text) => until(true, async () => JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).includes(text));
+  await arrives('One moment');
+  await ann.log.evaluate((log) => {
+    new MutationObserver((all) => { window.vanished ||= all.some((c) => [...c.removedNodes].some((n) => n.className === 'reactions')); }).observe(log, { childList: true, subtree: true });
+  });
+  await ann.reacts('❤️', 'Tea?');
+  await ann.writes('Yes, please'); // It is sent when the reaction is acknowledged.
+  await arrives('Yes, please');
+  assert.equal(await ann.page.evaluate(() => window.vanished), false);
 });

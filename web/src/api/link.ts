@@ -82,8 +82,14 @@ export function connect(token: string, listener: Listener) {
 const gathering = { least: 10, most: 500, now: 10 };
 const gathered: (() => void)[] = [];
 
+/** The event after a reply is not held back: it is usually what the person has just done. */
+let replied = false;
+
 function gather(tell: () => void) {
-  if (gathered.push(tell) === 1) setTimeout(deliver, gathering.now);
+  gathered.push(tell);
+  if (replied) deliver();
+  else if (gathered.length === 1) setTimeout(deliver, gathering.now);
+  replied = false;
 }
 
 /** deliver passes on what was gathered. It also runs before each reply, which must not overtake an event. */
@@ -128,6 +134,7 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     throw new Refused(code < 100 ? 'lost' : codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
   } finally {
     deliver();
+    replied = true;
   }
 }
 

@@ -58,10 +58,13 @@ hear((event) => {
 /** reactionsTo is what the person sees now: with theirs that are still on their way. */
 function reactionsTo(conversation: number, seq: number): { counts: ReactionCount[]; mine: string[] } {
   const there = of(conversation).value.get(seq);
-  const mine = there?.mine ?? [];
   const sending = pending('Reactions.React', conversation).findLast((s) => s.request.seq === seq);
-  if (!sending) return { counts: there?.counts ?? [], mine };
-  const next = sending.request.emoji ?? [];
+  return sending ? reacted(there, sending.request.emoji ?? []) : { counts: there?.counts ?? [], mine: there?.mine ?? [] };
+}
+
+/** reacted is what the reactions to a message are when the person has these. */
+function reacted(there: MessageReactions | undefined, next: string[]) {
+  const mine = there?.mine ?? [];
   const counts = new Map((there?.counts ?? []).map((c) => [c.emoji!, c]));
   const add = (emoji: string, by: number) => counts.set(emoji, { ...counts.get(emoji), emoji, count: (counts.get(emoji)?.count ?? 0) + by });
   for (const emoji of next) if (!mine.includes(emoji)) add(emoji, 1);
@@ -75,7 +78,9 @@ export const hasReactions = (conversation: number, seq: number) => reactionsTo(c
 export async function react(conversation: number, seq: number, emoji: string) {
   const { mine } = reactionsTo(conversation, seq);
   const next = mine.includes(emoji) ? mine.filter((e) => e !== emoji) : [emoji];
-  await post('Reactions.React', { conversation_id: conversation, seq, emoji: next }).catch(() => {});
+  const there = of(conversation);
+  await post('Reactions.React', { conversation_id: conversation, seq, emoji: next })
+    .then(() => { there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) }); }, () => {}); // It is no longer on its way.
 }
 
 export function Reactions({ conversation, seq }: { conversation: number; seq: number }) {

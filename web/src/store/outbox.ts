@@ -90,12 +90,12 @@ async function drive(lane: unknown) {
 }
 
 function finish(sent: Sending, reply: unknown) {
+  answered.get(sent.id)?.(reply); // First, so that whoever waits for it goes on before the page is drawn.
+  answered.delete(sent.id);
   batch(() => {
     settled(sent, reply);
     drop(sent.id);
   });
-  answered.get(sent.id)?.(reply);
-  answered.delete(sent.id);
 }
 
 /** refuse keeps a message, so that no text is lost, and drops everything else. */

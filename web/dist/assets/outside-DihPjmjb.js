@@ -1,1 +1,0 @@
-export{t as Outside,n as asDialog}from"./outside-tu8s-4Ni.js";
