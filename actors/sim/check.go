@@ -82,6 +82,7 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	c.current.Commit(out.Writes)
 	c.queued.writes = append(c.queued.writes, out.Writes...)
 	if b == nil {
+		c.queued.effects = append(c.queued.effects, func() { c.w.givenUp(out.Writes) })
 		return
 	}
 	ref := b.Ref()

@@ -25,7 +25,7 @@ type follower struct {
 	name string
 
 	wanted  map[entity.Ref][]uint64 // durable events of its types
-	handled map[entity.Ref]uint64   // the last of them that it has handled, or that was given up before that
+	handled map[entity.Ref]uint64   // the last of them that it has handled, or that was given up
 	panics  int                     // in a row
 }
 
@@ -93,9 +93,7 @@ func (f *follower) complete(ref entity.Ref, before uint64) {
 		if seq <= f.handled[ref] || seq >= before || f.name == historian.Name && !f.w.check.has(ref, seq) {
 			continue
 		}
-		if !f.givenUp(ref, seq) {
-			f.w.fail("%s: event %d of %s has never come", f.name, seq, ref)
-		}
+		f.w.fail("%s: event %d of %s has never come", f.name, seq, ref)
 	}
 }
 
@@ -111,17 +109,25 @@ func (c *checker) has(ref entity.Ref, seq uint64) bool {
 
 var logTable = byte(proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// givenUp reports whether an event is a dead letter. That happens when the time is set forward.
-func (f *follower) givenUp(ref entity.Ref, seq uint64) (dead bool) {
-	view := f.w.db.Snapshot()
-	err := entity.ReadParked(view, ref.Shard(), func(p entity.Parked) bool {
-		dead = p.Method == f.name && p.From == ref && p.Number == seq
-		return !dead
-	})
-	if err = errors.Join(err, view.Close()); err != nil {
-		f.w.fail("read the dead letters: %w", err)
+// givenUp notes the events that durable writes have made dead letters. That happens when the time
+// is set forward. The store cannot be asked later: dead letters are deleted after a month.
+func (w *world) givenUp(writes []entity.Write) {
+	if len(writes) == 0 {
+		return
 	}
-	return dead
+	err := entity.ReadParked(w.check.durable, binary.BigEndian.Uint16(writes[0].Key), func(p entity.Parked) bool {
+		for _, f := range w.followers {
+			if p.Method == f.name && p.Number > f.handled[p.From] {
+				w.trace("%s gives up %s/%d: %s", f.name, p.From, p.Number, p.Reason)
+				f.complete(p.From, p.Number)
+				f.handled[p.From] = p.Number
+			}
+		}
+		return true
+	})
+	if err != nil {
+		w.fail("read the dead letters: %w", err)
+	}
 }
 
 // followed checks at the end that every follower has got everything.
