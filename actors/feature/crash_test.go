@@ -20,9 +20,12 @@ var (
 	perDay  = flag.Int("perday", 60, "how many calls a day has in the soak")
 )
 
-// longRun is the duration from which a method that never succeeds is an error: the simulation
-// has had enough chances to call it correctly.
-const longRun = time.Minute
+// From the duration longRun on, a method that never succeeds is an error. On a slow machine the run
+// goes on until each one has, or has had enoughChances simulations to do so.
+const (
+	longRun       = time.Minute
+	enoughChances = 1500
+)
 
 // TestCrash runs simulations with new seeds until the time is over. Nothing that was sent to
 // anybody may be lost, doubled, reordered, or shown to people who may not see it. With -v, it
@@ -34,33 +37,27 @@ func TestCrash(t *testing.T) {
 		}
 		return
 	}
-	start := time.Now()
+	reg, err := entity.New(feature.All...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The others are called by entities or by the gateway.
+	public := slices.DeleteFunc(slices.Clone(reg.Methods()), func(m *entity.Method) bool { return m.Internal })
 	tally := map[string]sim.Tally{}
-	n := 0
-	for ; n == 0 || time.Since(start) < *timeBox; n++ {
+	missing := func(m *entity.Method) bool { return tally[m.Name].OK == 0 && *timeBox >= longRun }
+	start, n := time.Now(), 0
+	for ; n == 0 || time.Since(start) < *timeBox || n < enoughChances && slices.ContainsFunc(public, missing); n++ {
 		if err := sim.Crash(sim.Run{Seed: *first + uint64(n), Steps: *steps, Tally: tally}, feature.All...); err != nil {
 			t.Fatal(err)
 		}
 	}
 	fmt.Printf("%d simulations of %d steps\n", n, *steps)
-	reportTally(t, tally)
-}
-
-// reportTally reports public methods that never succeeded.
-func reportTally(t *testing.T, tally map[string]sim.Tally) {
-	reg, err := entity.New(feature.All...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range reg.Methods() {
-		if m.Internal {
-			continue // These are called by entities or by the gateway.
-		}
+	for _, m := range public {
 		got := tally[m.Name]
 		if testing.Verbose() {
 			fmt.Printf("%-24s %8d ok %8d refused\n", m.Name, got.OK, got.Refused)
 		}
-		if got.OK == 0 && *timeBox >= longRun {
+		if missing(m) {
 			t.Errorf("%s never succeeded: add useful values to the Trial of its feature", m.Name)
 		}
 	}
