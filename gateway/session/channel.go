@@ -237,7 +237,7 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 		c = s.wake(i)
 	}
 	if c != nil {
-		c.locate(e.Seq - 1)
+		c.locateBefore(e.Seq)
 	}
 	switch {
 	case c != nil && e.Seq <= c.head:

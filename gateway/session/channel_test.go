@@ -1,6 +1,8 @@
 package session
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -237,6 +239,26 @@ func TestLeavingAndRejoiningAcrossPagesKeepsTheChannel(t *testing.T) {
 	for _, line := range l.connect("ann", "u:ann@1", "c:5@3") {
 		if line == "-c:5 2000" {
 			t.Error("ann was told that she is not in c:5, but she is a member")
+		}
+	}
+}
+
+// A block closes a side without an event, so the session keeps the channel and receives nothing.
+func TestMessagesArriveAfterALongBlock(t *testing.T) {
+	for _, missed := range []uint64{10, 300, 511, 512, 900} {
+		w := newWorld(t)
+		ref, l := w.conversation(5, 1, "ann", "bob"), w.open(wire.JSON)
+		l.connect("ann")
+		w.log(ref).reach["ann"] = []*pb.Interval{{From: 1, Through: 1}}
+		for range missed {
+			w.say(ref, "hello?")
+		}
+		w.log(ref).reach["ann"] = []*pb.Interval{{From: 1, Through: 1}, {From: missed + 2}}
+		w.emit(entity.User(1, "ann"), "ann", &pb.DialogJoined{ConversationId: 5})
+		w.say(ref, "thank you")
+		w.settle()
+		if got, want := l.got(), fmt.Sprintf("c:5 #%d MessageSent", missed+2); !slices.Contains(got, want) {
+			t.Errorf("after %d missed messages ann gets %q, want %q", missed, got, want)
 		}
 	}
 }

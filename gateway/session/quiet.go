@@ -13,8 +13,7 @@ import (
 
 // A quiet channel is stored as the id of its log, followed by as many of the lowest bits of
 // its position as fit. They are enough to recognize the next event. The session receives
-// every event of the log, so the distance to its position is never more than half of the
-// range of these bits.
+// every event that its user may see, so whatever these bits cannot count is hidden from them.
 type quiet uint64
 
 const (
@@ -47,6 +46,14 @@ func (c *channel) locate(seq uint64) {
 	if c.vague() {
 		c.pos = near(c.pos, seq)
 		c.head = max(c.head, c.pos)
+	}
+}
+
+// locateBefore completes a vague position with an event that is being published. That is always
+// after it, and far after it if the user's side of the conversation was closed meanwhile.
+func (c *channel) locateBefore(seq uint64) {
+	if c.vague() {
+		c.locate(seq - 1 - (seq-1-c.pos)&placeMask)
 	}
 }
 

@@ -43,11 +43,8 @@ func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref ent
 		return ref, 0, false
 	}
 	c := s.find(ref)
-	if i := s.quietAt(ref); i >= 0 && req.Recover {
+	if i := s.quietAt(ref); i >= 0 {
 		c = s.wake(i)
-	} else if i >= 0 {
-		s.fail(id, codeSubscribed, false, "this session already has the channel")
-		return ref, 0, false
 	}
 	switch {
 	case c == nil:
@@ -56,7 +53,7 @@ func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref ent
 			return ref, 0, false
 		}
 		c = s.request(ref)
-	case c.watched, c.stage == known && !req.Recover:
+	case c.watched:
 		s.fail(id, codeSubscribed, false, "this session already has the channel")
 		return ref, 0, false
 	default:
@@ -92,7 +89,8 @@ func (s *Session) failWatch(id uint32) {
 // possibly without telling it yet. This happens if a client watched a conversation while
 // it was large, and reconnects when it is small: the server may subscribe the client
 // before its own subscribe command arrives. Only the client's own subscription continues
-// where it was disconnected. The caller holds mu.
+// where it was disconnected. It also happens if a conversation has just become large, and
+// with SDKs that ignore channels which the server adds later. The caller holds mu.
 func (s *Session) requestAgain(c *channel) {
 	if c.stage == known {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), unsubscribedMoved)

@@ -58,14 +58,14 @@ func TestWatching(t *testing.T) {
 			t.Errorf("the session has %d channels", len(l.session.channels))
 		}
 	})
-	t.Run("other channels are refused, and so is one that the session has", func(t *testing.T) {
+	t.Run("other channels are refused, and so is one that the client watches", func(t *testing.T) {
 		w := newWorld(t)
 		w.conversation(5, 1, "ann")
 		w.large(6, 1, "ann")
 		l := w.open(wire.JSON)
 		l.connect("ann", "c:5@1")
 		l.watch("c:6")
-		for name, code := range map[string]int{"u:ann": 105, "c:5": 105, "c:6": 105, "u:bob": 102, "news": 102} {
+		for name, code := range map[string]int{"u:ann": 105, "c:6": 105, "u:bob": 102, "news": 102} {
 			expect(t, append(l.watch(name), name), fmt.Sprintf("refused %s %d", name, code), name)
 		}
 	})
@@ -437,4 +437,14 @@ func TestTheIndexOfHolders(t *testing.T) {
 		w.say(c, "hi")
 		expect(t, l.got(), "c:5 #2 MessageSent")
 	})
+}
+
+func TestAClientTakesOverAChannelThatTheServerHasGivenIt(t *testing.T) {
+	w := newWorld(t)
+	ref, l := w.conversation(5, 1, "ann"), w.open(wire.JSON)
+	l.connect("ann")
+	expect(t, l.watch("c:5")[1:], "watching c:5@1")
+	w.say(ref, "hello")
+	w.settle()
+	expect(t, l.got(), "c:5 #2 MessageSent")
 }
