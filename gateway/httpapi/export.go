@@ -29,7 +29,7 @@ const (
 	exportRules = "Accounts.Export"
 
 	// maxExports bounds the downloads at the same time. 4: each needs some megabytes, and half a
-	// core while the client is quick.
+	// core while the client is quick. Each tenant can always have one.
 	maxExports = 4
 
 	// leastRate and exportGrace bound the time that a download takes, in bytes per second. 16 KiB
@@ -50,7 +50,7 @@ func (e *exports) begin(who limit.User) *problem {
 	switch {
 	case e.who[who]:
 		return refuse(entity.Conflict, "a copy is being downloaded already; wait until that has ended")
-	case len(e.who) >= maxExports:
+	case len(e.who) >= maxExports && e.has(who.Tenant):
 		p := refuse(entity.Overloaded, "other people are downloading theirs; try again in some minutes")
 		p.retryAfter = time.Minute
 		return p
@@ -59,6 +59,16 @@ func (e *exports) begin(who limit.User) *problem {
 	}
 	e.who[who] = true
 	return nil
+}
+
+// has reports whether somebody of a tenant is downloading. e.mu is held.
+func (e *exports) has(t entity.Tenant) bool {
+	for who := range e.who {
+		if who.Tenant == t {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *exports) end(who limit.User) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kith/actors/entity"
+	"kith/gateway/limit"
 )
 
 // copies is an Exporter that does what the test says.
@@ -121,5 +122,15 @@ func TestADownloadEndsWhenTheDeviceIsSignedOut(t *testing.T) {
 	w.door.submitter = out
 	if _, err := io.ReadAll(w.export(t, "ann").Body); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
+	var e exports
+	for i := range uint64(maxExports) {
+		e.begin(limit.User{Tenant: 1, Number: i})
+	}
+	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}), e.begin(limit.User{Tenant: 2, Number: 2}); first != nil || second == nil {
+		t.Errorf("another tenant gets %v and %v, want one download", first, second)
 	}
 }
