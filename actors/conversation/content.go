@@ -95,6 +95,9 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 
 // ValidateDraft checks a draft, which has the limits of a message.
 func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) error {
+	if size := (&pb.Text{Text: text, Entities: entities}).SizeVT(); size > maxContentBytes.Of(v) {
+		return entity.Errorf(entity.TooLarge, "a draft has at most %d bytes, this one has %d", maxContentBytes.Of(v), size)
+	}
 	units := UTF16Units(text)
 	return firstError(validateLength(v.Policy(), "draft", text, units), validateEntities(v, entities, units, nil))
 }

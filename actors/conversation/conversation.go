@@ -58,6 +58,15 @@ func RequireReader(v entity.Viewer) (*pb.Member, error) {
 	return m, nil
 }
 
+// RequireParty is like RequireMember, but also accepts somebody who has blocked the other person of a
+// direct conversation: they need not hear from them again to take back or protect their own words.
+func RequireParty(v entity.Viewer) (*pb.Member, error) {
+	if Of(v).GetType() == pb.Conversation_DIRECT && !Unanswered(v, person(v, v.Caller())) {
+		return RequireReader(v)
+	}
+	return RequireMember(v)
+}
+
 // RequireSender returns the caller's member row, or an error if they may not send messages.
 func RequireSender(v entity.Viewer) (*pb.Member, error) {
 	me, err := RequireMember(v)

@@ -7,13 +7,20 @@ import (
 	"kith/actors/pb"
 )
 
+// EraseMessages says whether the messages of an erased person go with them.
+var EraseMessages = entity.NewSwitch("account_delete_messages", true, entity.Setting[bool]{
+	In:    map[string]bool{"kaliu": false},
+	About: "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
+
 // Forget deletes the rows that make an erased person a member, so that their number has no name any
 // more. The kernel deletes all other rows about them. It returns the range of the log that can have
 // messages of theirs.
 func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	SetDiscreet(tx, m, false)
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
-	info.ProtectedBy = slices.DeleteFunc(info.ProtectedBy, func(number uint32) bool { return number == m.Number })
+	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
+		info.ProtectedBy = slices.DeleteFunc(info.ProtectedBy, func(number uint32) bool { return number == m.Number })
+	}
 	if Present.Has(tx, pb.PresentKey(key)) {
 		info.Members--
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)

@@ -69,7 +69,7 @@ func expireAmong(tx *entity.Tx, first, last Place) {
 const hiddenTimes = 64
 
 // NoteHidden stores which messages a member has just deleted for themselves with Hide, for
-// their other devices.
+// their other devices. Without seqs, these load all messages again.
 func NoteHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 	key := pb.MarkerKey{Member: reader.Number}
 	row := Markers.Edit(tx, key)
@@ -91,6 +91,9 @@ func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []ui
 			oldest = time.Stamp
 		}
 		if time.Stamp > since && time.Stamp <= until {
+			if len(time.Seqs) == 0 {
+				return nil, false
+			}
 			seqs = append(seqs, time.Seqs...)
 		}
 	}

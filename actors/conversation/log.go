@@ -24,10 +24,10 @@ var Kind = entity.KindRules{
 // sign, and only if it has signatures, because subscribers must stay anonymous.
 func author(v entity.Viewer, c entity.Caller) uint32 {
 	m := person(v, c)
-	if !present(m) || !signs(v, m) {
+	if !present(m) && Of(v).GetType() != pb.Conversation_DIRECT || !signs(v, m) {
 		return 0
 	}
-	return m.Number
+	return m.GetNumber() // Also with a closed side, which must not show.
 }
 
 func signs(v entity.Viewer, m *pb.Member) bool {

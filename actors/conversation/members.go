@@ -14,7 +14,7 @@ import (
 // thousand joins would fill the log. Enter then returns the seq of the last event.
 func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
 	info := Info.Edit(tx)
-	from := uint64(1)
+	from := max(1, info.Begins)
 	if info.HistoryHidden {
 		from = tx.Head().Seq + 1 // The seq of said.
 	}

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -40,7 +41,7 @@ func Validate(p *entity.Policy, info *pb.Conversation) error {
 		return entity.Errorf(entity.TooLarge, "the name of a %s has at most %d characters", noun, maxNameChars.Of(p))
 	case utf8.RuneCountInString(info.Announcement) > maxAnnouncementChars.Of(p):
 		return entity.Errorf(entity.TooLarge, "an announcement has at most %d characters", maxAnnouncementChars.Of(p))
-	case hasControl(info.Name, 0):
+	case strings.ContainsFunc(info.Name, unicode.IsControl):
 		return entity.Errorf(entity.Invalid, "the name of a %s must not contain control characters", noun)
 	case hasControl(info.Announcement, '\n'):
 		return entity.Errorf(entity.Invalid, "an announcement must not contain control characters except newlines")

@@ -205,3 +205,31 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	// All of them, because nobody will receive earlier events about messages that have expired.
 	return tx.EmitUnsigned(&pb.MessagesExpired{From: 1, Through: head.Seq})
 }
+
+// FirstDeleted returns the seq from which the messages of an event are really deleted. After Clear,
+// somebody with a closed side keeps those before it.
+func FirstDeleted(tx *entity.Tx, gone *pb.MessagesExpired) uint64 {
+	if !hasClosedSide(tx) {
+		return gone.From
+	}
+	return max(gone.From, MessageAt(&tx.View, gone.Through).Seq+1)
+}
+
+func hasClosedSide(v entity.Viewer) bool {
+	info := Of(v)
+	return info.GetType() == pb.Conversation_DIRECT && info.Members < 2
+}
+
+// Outdate is for a change of messages from a seq on. Whoever has a closed side gets no event about it,
+// so their devices have to load these messages again.
+func Outdate(tx *entity.Tx, from uint64) {
+	if !hasClosedSide(tx) {
+		return
+	}
+	for _, m := range Members.Scan(tx, nil) {
+		if !present(m) && from <= (entity.Reach{Intervals: m.Readable}).Last(tx.Head().Seq) {
+			NoteHidden(tx, m, nil)
+			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogHidRequest{ConversationId: tx.Self().ID})
+		}
+	}
+}

@@ -2,6 +2,7 @@ package feature_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -240,5 +241,51 @@ func TestWhoeverForwardsAMessageAgainAndAgainIsStopped(t *testing.T) {
 	do[*pb.RevokeResponse](s, who[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: seq})
 	if n := s.rowsWith("again"); n != 0 {
 		t.Errorf("the text that was revoked is in %d rows, want 0", n)
+	}
+}
+
+func TestHoweverManyCopiesThereAreTheyGoWithTheirOriginals(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab, hoard := s.openDirect(alice, bob), s.openGroup(bob)
+	for range 10 {
+		s.forwardTo(bob, ab, hoard, slices.Repeat([]uint64{s.send(bob, ab, "filler")}, 100)...)
+	}
+	s.forwardTo(bob, ab, hoard, s.send(alice, ab, "tulips"))
+	do[*pb.ClearDirectResponse](s, alice, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
+	if n := s.rowsWith("tulips"); n != 0 {
+		t.Errorf("the text is in %d rows, want 0", n)
+	}
+}
+
+func TestHoweverManyPollsThereAreAConversationCanBeCleared(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	for range 2000 {
+		do[*pb.CreatePollResponse](s, bob, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "?", Options: []string{"a"}, Seconds: 2_000_000})
+	}
+	do[*pb.ClearDirectResponse](s, alice, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
+}
+
+func TestNobodyCanKeepTheOtherFromChangingTheTime(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	for i := range uint32(64) {
+		do[*pb.SetAutoDeleteResponse](s, bob, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: (365 - i) * 86400})
+		s.send(bob, ab, ".")
+	}
+	if _, refused := s.try(alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab}); refused != nil {
+		t.Errorf("alice gets %v, want to turn it off", refused)
+	}
+}
+
+func TestADraftIsNoLargerThanAMessage(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 60<<10)}}
+	if _, refused := s.try(alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: s.openGroup(alice), Text: "a", Entities: mark}); refused == nil {
+		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}
 }

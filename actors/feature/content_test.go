@@ -152,3 +152,20 @@ func TestATypeOfContentBelongsToOneFeature(t *testing.T) {
 		t.Errorf("%v, want %q", err, want)
 	}
 }
+
+func TestReactionsAreEmojiAndNamesAreVisible(t *testing.T) {
+	s := withAges(t)
+	alice := s.signUp("alice")
+	team := s.openGroup(alice)
+	seq := s.send(alice, team, "hello")
+	for emoji, want := range map[string]bool{"👍🏽": true, "👩\u200d👩\u200d👧": true, "1️⃣": true, "ℹ️": true, "🇩🇪": true, "win.example": false, "👍0800123": false, "加我": false} {
+		if _, refused := s.try(alice, "Reactions.React", &pb.ReactRequest{ConversationId: team, Seq: seq, Emoji: []string{emoji}}); (refused == nil) != want {
+			t.Errorf("the reaction %q gets %v", emoji, refused)
+		}
+	}
+	for name, want := range map[string]bool{"علی\u200cرضا": true, "🌷": true, "\u3164": false, " \u200b": false, "\u202eabc": false} {
+		if _, refused := s.try(alice, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name}); (refused == nil) != want {
+			t.Errorf("the name %q gets %v", name, refused)
+		}
+	}
+}

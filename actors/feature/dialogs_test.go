@@ -110,3 +110,17 @@ func name(all map[string]bool, people []*pb.PersonItem) {
 		all[p.UserId] = true
 	}
 }
+
+func TestADialogKeepsItsPlaceWhenItsLastMessageExpires(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	s.after(time.Hour)
+	s.send(bob, ab, "stays")
+	do[*pb.SetAutoDeleteResponse](s, alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: 60})
+	s.send(bob, ab, "goes")
+	s.after(time.Hour)
+	if got := do[*pb.ListDialogsResponse](s, alice, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0]; got.At < got.State.Last.At {
+		t.Errorf("the dialog is at %d, want at least its last message's %d", got.At, got.State.Last.At)
+	}
+}

@@ -3,6 +3,7 @@ package feature_test
 import (
 	"flag"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,5 +78,96 @@ func TestEveryPlaceForgetsAnErasedPerson(t *testing.T) {
 	const left = 4 // Of the account, its timer, the number of the last tell, and since when tokens are valid.
 	if rows > left {
 		t.Errorf("%d rows are left of an erased person, want %d", rows, left)
+	}
+}
+
+func TestAGroupStaysProtectedWhenAFormerAdminIsErased(t *testing.T) {
+	s := newServer(t)
+	team, all := s.joined(3)
+	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_ADMIN})
+	for _, admin := range []entity.Caller{all[1], all[0]} {
+		do[*pb.SetProtectedResponse](s, admin, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: team, On: true})
+	}
+	do[*pb.RemoveResponse](s, all[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: all[1].User})
+	seq := s.send(all[0], team, "secret")
+	s.deleteAccount(all[1])
+	if _, refused := s.try(all[2], "Messages.Forward", &pb.ForwardRequest{ConversationId: team, ToConversationId: s.openGroup(all[2]), Seqs: []uint64{seq}}); refused == nil {
+		t.Error("a message of a protected group was forwarded, want a refusal")
+	}
+}
+
+func TestAGroupOutlivesItsOwnerAfterItsFirstMembersHaveLeft(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	team := s.openGroup(alice)
+	for i := range 500 {
+		guest := caller(1, fmt.Sprint("guest", i))
+		s.enter(guest, team)
+		do[*pb.LeaveResponse](s, guest, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
+	}
+	s.enter(bob, team)
+	s.deleteAccount(alice)
+	if _, refused := s.try(bob, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: say("hello")}); refused != nil {
+		t.Errorf("bob gets %v, want to be the owner", refused)
+	}
+}
+
+func TestCopiesGoWithTheirErasedAuthorAfterBothDeletedTheOriginal(t *testing.T) {
+	s := newServer(t)
+	alice, bob := s.signUp("alice"), s.signUp("bob")
+	ab := s.openDirect(alice, bob)
+	seq := s.send(alice, ab, "tulips")
+	s.forwardTo(bob, ab, s.openGroup(bob), seq)
+	for _, who := range []entity.Caller{alice, bob} {
+		do[*pb.DeleteResponse](s, who, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: []uint64{seq}})
+	}
+	s.deleteAccount(alice)
+	if n := s.rowsWith("tulips"); n != 0 {
+		t.Errorf("the text is in %d rows, want 0", n)
+	}
+}
+
+func TestCopiesThatStayDoNotNameTheirErasedAuthor(t *testing.T) {
+	s := newServer(t)
+	s.limit("account_delete_messages", false)
+	alice, bob := s.signUp("alice"), s.signUp("bob")
+	ab, team := s.openDirect(alice, bob), s.openGroup(bob)
+	s.forwardTo(bob, ab, team, s.send(alice, ab, "tulips"))
+	s.deleteAccount(alice)
+	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: team}); strings.Contains(page.String(), "alice") {
+		t.Errorf("history = %v, want no name", page)
+	}
+}
+
+// A guardian and their ward are erased at the same moment, so each tells the other to forget them.
+func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
+	s := newServer(t)
+	mum, mia := s.signUp("mum"), s.signUp("mia")
+	s.deleteAccount(mum)
+	s.deleteAccount(mia)
+	policy, _ := entity.Profile("dev")
+	tells := []*entity.Tell{{From: mum.Ref(), Number: 100, Call: entity.Call{
+		Method: s.reg.ByName("Accounts.ForgetRelative"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelativeRequest{User: mum.Number},
+	}}}
+	for n := 0; len(tells) > 0; n++ {
+		if n == 1000 {
+			t.Fatalf("there were %d tells, want an end", n)
+		}
+		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} }, entity.NoBug)
+		tells = m.Hear(s.reg, tells[0], entity.Turn{Now: s.Now(), Policy: &policy}).Tells
+	}
+}
+
+func TestThePostsOfAChannelGoWithItsLastAdmin(t *testing.T) {
+	s := newServer(t)
+	alice := s.signUp("alice")
+	news := do[*pb.CreateChannelResponse](s, alice, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
+	bob := s.signUp("bob")
+	s.invite(alice, news, "bob")
+	s.enter(bob, news)
+	s.send(alice, news, "tulips")
+	s.deleteAccount(alice)
+	if n := s.rowsWith("tulips"); n != 0 {
+		t.Errorf("the text is in %d rows, want 0", n)
 	}
 }

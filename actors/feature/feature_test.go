@@ -314,3 +314,32 @@ func TestWhoHasLeftCostsNothing(t *testing.T) {
 		t.Errorf("history = %v, want the one message", page.Events)
 	}
 }
+
+// signUp creates a user with a server key.
+func (s *server) signUp(id string) entity.Caller {
+	s.t.Helper()
+	do[*pb.CreateUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Create", &pb.CreateUserRequest{UserId: id})
+	return caller(1, id)
+}
+
+// deleteAccount lets all places forget somebody. Their own rows stay, because nobody keeps the list.
+func (s *server) deleteAccount(c entity.Caller) {
+	s.t.Helper()
+	do[*pb.DeleteAccountResponse](s, c, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: c.User})
+}
+
+func (s *server) enter(c entity.Caller, group uint64) {
+	s.t.Helper()
+	do[*pb.JoinResponse](s, c, "Groups.Join", &pb.JoinRequest{ConversationId: group})
+}
+
+func (s *server) forwardTo(c entity.Caller, from, to uint64, seqs ...uint64) {
+	s.t.Helper()
+	do[*pb.ForwardResponse](s, c, "Messages.Forward", &pb.ForwardRequest{ConversationId: from, ToConversationId: to, Seqs: seqs})
+}
+
+func (s *server) limit(key string, value any) {
+	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf(key).Set(&policy, value)
+	s.Policy(policy)
+}

@@ -50,3 +50,16 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoAcceptsEverybodyHasNoMoreFriendsThanAllowed(t *testing.T) {
+	s := newServer(t)
+	s.limit("max_friends", 2)
+	star := s.signUp("star")
+	do[*pb.SetFriendRulesResponse](s, star, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+	for i := range 5 {
+		s.try(caller(1, fmt.Sprint("fan", i)), "Friends.Ask", &pb.AskFriendRequest{UserId: "star"})
+	}
+	if n := len(do[*pb.ListFriendsResponse](s, star, "Friends.List", &pb.ListFriendsRequest{}).Friends); n != 2 {
+		t.Errorf("star has %d friends, want 2", n)
+	}
+}

@@ -211,3 +211,16 @@ func TestASyncTellsOfARequestThatIsAcceptedAfterItsMessagesHaveExpired(t *testin
 		t.Errorf("the sync has %v, want peer_read %d, as in the list", got, seq)
 	}
 }
+
+func TestASyncSaysWhereADialogIsInTheList(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	team := s.openGroup(alice)
+	for range 2 {
+		if got, _, _ := s.syncs(alice, "", &pb.SyncRequest{}); got[0].Dialog.At != s.dialogs(alice)[0].At {
+			t.Errorf("at = %d, want %d as in the list", got[0].Dialog.At, s.dialogs(alice)[0].At)
+		}
+		s.after(time.Hour)
+		s.send(alice, team, "hello")
+	}
+}

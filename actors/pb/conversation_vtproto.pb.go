@@ -142,6 +142,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.Discreet = m.Discreet
 	r.Erased = m.Erased
 	r.PageOf = m.PageOf
+	r.Begins = m.Begins
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -538,6 +539,13 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Begins != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Begins))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa8
 	}
 	if len(m.PageOf) > 0 {
 		i -= len(m.PageOf)
@@ -1133,6 +1141,9 @@ func (m *Conversation) SizeVT() (n int) {
 	l = len(m.PageOf)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Begins != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Begins))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2285,6 +2296,25 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PageOf = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 21:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Begins", wireType)
+			}
+			m.Begins = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Begins |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -464,7 +464,8 @@ type ApproachDirectResponse struct {
 	Side  Side                   `protobuf:"varint,1,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
 	// If the user had neither blocked nor excepted the other person, they would be asked.
 	Asks          bool   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // End of the user's log: this answer includes all blocks up to there.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                        // End of the user's log: this answer includes all blocks up to there.
+	ByGroup       bool   `protobuf:"varint,4,opt,name=by_group,json=byGroup,proto3" json:"by_group,omitempty"` // Without the group that they share, the user would be asked.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +519,13 @@ func (x *ApproachDirectResponse) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *ApproachDirectResponse) GetByGroup() bool {
+	if x != nil {
+		return x.ByGroup
+	}
+	return false
 }
 
 // ShutDirectRequest names the other person. The caller is the one who has changed their mind.
@@ -771,11 +779,12 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"Y\n" +
 	"\x15ApproachDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"a\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"|\n" +
 	"\x16ApproachDirectResponse\x12!\n" +
 	"\x04side\x18\x01 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"{\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x19\n" +
+	"\bby_group\x18\x04 \x01(\bR\abyGroup\"{\n" +
 	"\x11ShutDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x10\n" +

@@ -1127,6 +1127,7 @@ type KnockFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Answers       []string               `protobuf:"bytes,2,rep,name=answers,proto3" json:"answers,omitempty"`
+	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"` // The caller is one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1175,11 +1176,20 @@ func (x *KnockFriendRequest) GetAnswers() []string {
 	return nil
 }
 
+func (x *KnockFriendRequest) GetMinor() bool {
+	if x != nil {
+		return x.Minor
+	}
+	return false
+}
+
 type KnockFriendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"` // An answer is wrong.
-	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"` // They become friends at once.
-	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"` // The person reads the answers.
+	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`       // An answer is wrong.
+	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"`       // They become friends at once.
+	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"`       // The person reads the answers.
+	Wordless      bool                   `protobuf:"varint,4,opt,name=wordless,proto3" json:"wordless,omitempty"` // The caller may not write to the person, so the request arrives without its text.
+	Unheard       bool                   `protobuf:"varint,5,opt,name=unheard,proto3" json:"unheard,omitempty"`   // It does not arrive at all: the caller is an adult, and a stranger to a minor.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,6 +1241,20 @@ func (x *KnockFriendResponse) GetJoins() bool {
 func (x *KnockFriendResponse) GetReads() bool {
 	if x != nil {
 		return x.Reads
+	}
+	return false
+}
+
+func (x *KnockFriendResponse) GetWordless() bool {
+	if x != nil {
+		return x.Wordless
+	}
+	return false
+}
+
+func (x *KnockFriendResponse) GetUnheard() bool {
+	if x != nil {
+		return x.Unheard
 	}
 	return false
 }
@@ -2052,14 +2076,17 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"h\n" +
 	"\x1aListFriendRequestsResponse\x122\n" +
 	"\brequests\x18\x01 \x03(\v2\x16.kith.v1.PendingFriendR\brequests\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"G\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"]\n" +
 	"\x12KnockFriendRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\aanswers\x18\x02 \x03(\tR\aanswers\"W\n" +
+	"\aanswers\x18\x02 \x03(\tR\aanswers\x12\x14\n" +
+	"\x05minor\x18\x03 \x01(\bR\x05minor\"\x8d\x01\n" +
 	"\x13KnockFriendResponse\x12\x14\n" +
 	"\x05wrong\x18\x01 \x01(\bR\x05wrong\x12\x14\n" +
 	"\x05joins\x18\x02 \x01(\bR\x05joins\x12\x14\n" +
-	"\x05reads\x18\x03 \x01(\bR\x05reads\"\xb5\x02\n" +
+	"\x05reads\x18\x03 \x01(\bR\x05reads\x12\x1a\n" +
+	"\bwordless\x18\x04 \x01(\bR\bwordless\x12\x18\n" +
+	"\aunheard\x18\x05 \x01(\bR\aunheard\"\xb5\x02\n" +
 	"\x13DecideFriendRequest\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\x12A\n" +

@@ -384,6 +384,7 @@ func (m *KnockFriendRequest) CloneVT() *KnockFriendRequest {
 	}
 	r := new(KnockFriendRequest)
 	r.UserId = m.UserId
+	r.Minor = m.Minor
 	if rhs := m.Answers; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -408,6 +409,8 @@ func (m *KnockFriendResponse) CloneVT() *KnockFriendResponse {
 	r.Wrong = m.Wrong
 	r.Joins = m.Joins
 	r.Reads = m.Reads
+	r.Wordless = m.Wordless
+	r.Unheard = m.Unheard
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1568,6 +1571,16 @@ func (m *KnockFriendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Minor {
+		i--
+		if m.Minor {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.Answers) > 0 {
 		for iNdEx := len(m.Answers) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Answers[iNdEx])
@@ -1616,6 +1629,26 @@ func (m *KnockFriendResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Unheard {
+		i--
+		if m.Unheard {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
+	if m.Wordless {
+		i--
+		if m.Wordless {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
 	}
 	if m.Reads {
 		i--
@@ -2657,6 +2690,9 @@ func (m *KnockFriendRequest) SizeVT() (n int) {
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.Minor {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2674,6 +2710,12 @@ func (m *KnockFriendResponse) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Reads {
+		n += 2
+	}
+	if m.Wordless {
+		n += 2
+	}
+	if m.Unheard {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -4866,6 +4908,26 @@ func (m *KnockFriendRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Answers = append(m.Answers, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Minor", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Minor = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4977,6 +5039,46 @@ func (m *KnockFriendResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Reads = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Wordless", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Wordless = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Unheard", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Unheard = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1175,6 +1175,7 @@ func (*InvitedResponse) Descriptor() ([]byte, []int) {
 type UninvitedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Declined       bool                   `protobuf:"varint,2,opt,name=declined,proto3" json:"declined,omitempty"` // The conversation remembers that.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1214,6 +1215,13 @@ func (x *UninvitedRequest) GetConversationId() uint64 {
 		return x.ConversationId
 	}
 	return 0
+}
+
+func (x *UninvitedRequest) GetDeclined() bool {
+	if x != nil {
+		return x.Declined
+	}
+	return false
 }
 
 type UninvitedResponse struct {
@@ -2935,7 +2943,9 @@ func (x *Ban) GetAt() int64 {
 type InvitedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"` // Member number of the person who invited them last.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`                    // Member number of the person who invited them last; 0: they have declined.
+	Earlier       []uint32               `protobuf:"varint,3,rep,packed,name=earlier,proto3" json:"earlier,omitempty"`   // The first others who have invited them.
+	Declined      []uint32               `protobuf:"varint,4,rep,packed,name=declined,proto3" json:"declined,omitempty"` // Those whose invitation they have declined.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2982,6 +2992,20 @@ func (x *InvitedPerson) GetBy() uint32 {
 		return x.By
 	}
 	return 0
+}
+
+func (x *InvitedPerson) GetEarlier() []uint32 {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
+func (x *InvitedPerson) GetDeclined() []uint32 {
+	if x != nil {
+		return x.Declined
+	}
+	return nil
 }
 
 // An Invitation is an invitation that a user has received.
@@ -3134,9 +3158,10 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0eInvitedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x11\n" +
-	"\x0fInvitedResponse\";\n" +
+	"\x0fInvitedResponse\"W\n" +
 	"\x10UninvitedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x13\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
+	"\bdeclined\x18\x02 \x01(\bR\bdeclined\"\x13\n" +
 	"\x11UninvitedResponse\"0\n" +
 	"\x15InvitationEndsRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x18\n" +
@@ -3249,10 +3274,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x03Ban\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x02by\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:[\x9a\xb5\x18W\b2\x1a+to keep them from coming back by themselves*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"j\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:[\x9a\xb5\x18W\b2\x1a+to keep them from coming back by themselves*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
 	"\rInvitedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\rR\x02by:0\x9a\xb5\x18,\b3\x1a\x1fto let them in when they accept0\x01@\x01J\x01\x03X\x01\"\xa8\x01\n" +
+	"\x02by\x18\x02 \x01(\rR\x02by\x12\x18\n" +
+	"\aearlier\x18\x03 \x03(\rR\aearlier\x12\x1a\n" +
+	"\bdeclined\x18\x04 \x03(\rR\bdeclined:0\x9a\xb5\x18,\b3\x1a\x1fto let them in when they accept0\x01@\x01J\x01\x03X\x01\"\xa8\x01\n" +
 	"\n" +
 	"Invitation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +

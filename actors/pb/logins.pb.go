@@ -2046,7 +2046,7 @@ func (x *KnownDevice) GetSeenAt() int64 {
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"`  // Unix milliseconds.
-	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // That has used it, if it was trusted.
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // That has used it, if it was trusted; otherwise a hash of the credential.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

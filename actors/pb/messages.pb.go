@@ -661,6 +661,7 @@ func (*ForwardTakenResponse) Descriptor() ([]byte, []int) {
 type TakeBackRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // The copy stays, without the name of its author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -700,6 +701,13 @@ func (x *TakeBackRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *TakeBackRequest) GetOnlyName() bool {
+	if x != nil {
+		return x.OnlyName
+	}
+	return false
 }
 
 type TakeBackResponse struct {
@@ -826,6 +834,102 @@ func (*TakeBackPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
+type DisownPageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The erased author.
+	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // With user: the last key of the page before.
+	User          uint64                 `protobuf:"varint,3,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisownPageRequest) Reset() {
+	*x = DisownPageRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisownPageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisownPageRequest) ProtoMessage() {}
+
+func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisownPageRequest.ProtoReflect.Descriptor instead.
+func (*DisownPageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *DisownPageRequest) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+func (x *DisownPageRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *DisownPageRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type DisownPageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisownPageResponse) Reset() {
+	*x = DisownPageResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisownPageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisownPageResponse) ProtoMessage() {}
+
+func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisownPageResponse.ProtoReflect.Descriptor instead.
+func (*DisownPageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+}
+
 type EditRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -838,7 +942,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +954,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +967,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -903,7 +1007,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1019,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1032,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -949,7 +1053,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1065,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1078,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1008,7 +1112,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1124,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1137,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1054,7 +1158,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1170,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1183,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1111,7 +1215,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1123,7 +1227,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1136,7 +1240,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 // HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
@@ -1161,7 +1265,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1277,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1290,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1293,7 +1397,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1409,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1422,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1372,7 +1476,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1488,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1501,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -1571,7 +1675,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1687,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1700,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Text) GetText() string {
@@ -1627,7 +1731,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1743,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1756,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TextEntity) GetType() string {
@@ -1694,7 +1798,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1810,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1823,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Media) GetRef() string {
@@ -1755,7 +1859,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1871,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1884,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -1822,7 +1926,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +1938,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +1951,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -1884,7 +1988,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +2000,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +2013,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -1958,7 +2062,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2074,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2087,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2018,7 +2122,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2134,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2147,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2079,7 +2183,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2195,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2208,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Link) GetUrl() string {
@@ -2146,7 +2250,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2262,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2275,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -2206,7 +2310,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2322,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2335,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Contact) GetName() string {
@@ -2265,7 +2369,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2381,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2394,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Custom) GetType() string {
@@ -2321,7 +2425,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2437,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2450,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2390,7 +2494,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2506,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2519,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -2506,7 +2610,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2518,7 +2622,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2531,7 +2635,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -2551,7 +2655,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2667,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2680,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -2604,7 +2708,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2720,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2733,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -2659,7 +2763,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2775,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2788,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -2711,7 +2815,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2827,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2840,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -2758,7 +2862,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2770,7 +2874,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2783,7 +2887,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -2843,14 +2947,20 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x13ForwardTakenRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12*\n" +
 	"\x04copy\x18\x02 \x01(\v2\x16.kith.v1.ForwardedCopyR\x04copy\"\x16\n" +
-	"\x14ForwardTakenResponse\"#\n" +
+	"\x14ForwardTakenResponse\"@\n" +
 	"\x0fTakeBackRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x12\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1b\n" +
+	"\tonly_name\x18\x02 \x01(\bR\bonlyName\"\x12\n" +
 	"\x10TakeBackResponse\"C\n" +
 	"\x13TakeBackPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x16\n" +
-	"\x14TakeBackPageResponse\"\x93\x01\n" +
+	"\x14TakeBackPageResponse\"Q\n" +
+	"\x11DisownPageRequest\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\x04R\x04user\"\x14\n" +
+	"\x12DisownPageResponse\"\x93\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2990,7 +3100,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xc6\a\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\x9b\b\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
@@ -3001,7 +3111,9 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\aMayName\x12\x17.kith.v1.MayNameRequest\x1a\x18.kith.v1.MayNameResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\fForwardTaken\x12\x1c.kith.v1.ForwardTakenRequest\x1a\x1d.kith.v1.ForwardTakenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12M\n" +
 	"\bTakeBack\x12\x18.kith.v1.TakeBackRequest\x1a\x19.kith.v1.TakeBackResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\fTakeBackPage\x12\x1c.kith.v1.TakeBackPageRequest\x1a\x1d.kith.v1.TakeBackPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"\fTakeBackPage\x12\x1c.kith.v1.TakeBackPageRequest\x1a\x1d.kith.v1.TakeBackPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\n" +
+	"DisownPage\x12\x1a.kith.v1.DisownPageRequest\x1a\x1b.kith.v1.DisownPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
 	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -3016,7 +3128,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*SendRequest)(nil),          // 0: kith.v1.SendRequest
 	(*SendResponse)(nil),         // 1: kith.v1.SendResponse
@@ -3034,92 +3146,96 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*TakeBackResponse)(nil),     // 13: kith.v1.TakeBackResponse
 	(*TakeBackPageRequest)(nil),  // 14: kith.v1.TakeBackPageRequest
 	(*TakeBackPageResponse)(nil), // 15: kith.v1.TakeBackPageResponse
-	(*EditRequest)(nil),          // 16: kith.v1.EditRequest
-	(*EditResponse)(nil),         // 17: kith.v1.EditResponse
-	(*RevokeRequest)(nil),        // 18: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),       // 19: kith.v1.RevokeResponse
-	(*DeleteRequest)(nil),        // 20: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),       // 21: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),       // 22: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),      // 23: kith.v1.HistoryResponse
-	(*Content)(nil),              // 24: kith.v1.Content
-	(*Text)(nil),                 // 25: kith.v1.Text
-	(*TextEntity)(nil),           // 26: kith.v1.TextEntity
-	(*Media)(nil),                // 27: kith.v1.Media
-	(*Image)(nil),                // 28: kith.v1.Image
-	(*Voice)(nil),                // 29: kith.v1.Voice
-	(*Video)(nil),                // 30: kith.v1.Video
-	(*File)(nil),                 // 31: kith.v1.File
-	(*Sticker)(nil),              // 32: kith.v1.Sticker
-	(*Link)(nil),                 // 33: kith.v1.Link
-	(*Location)(nil),             // 34: kith.v1.Location
-	(*Contact)(nil),              // 35: kith.v1.Contact
-	(*Custom)(nil),               // 36: kith.v1.Custom
-	(*Forwarded)(nil),            // 37: kith.v1.Forwarded
-	(*MessageSent)(nil),          // 38: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),      // 39: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),        // 40: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),        // 41: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),        // 42: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),       // 43: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),      // 44: kith.v1.MessagesExpired
-	(*Event)(nil),                // 45: kith.v1.Event
+	(*DisownPageRequest)(nil),    // 16: kith.v1.DisownPageRequest
+	(*DisownPageResponse)(nil),   // 17: kith.v1.DisownPageResponse
+	(*EditRequest)(nil),          // 18: kith.v1.EditRequest
+	(*EditResponse)(nil),         // 19: kith.v1.EditResponse
+	(*RevokeRequest)(nil),        // 20: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),       // 21: kith.v1.RevokeResponse
+	(*DeleteRequest)(nil),        // 22: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),       // 23: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),       // 24: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),      // 25: kith.v1.HistoryResponse
+	(*Content)(nil),              // 26: kith.v1.Content
+	(*Text)(nil),                 // 27: kith.v1.Text
+	(*TextEntity)(nil),           // 28: kith.v1.TextEntity
+	(*Media)(nil),                // 29: kith.v1.Media
+	(*Image)(nil),                // 30: kith.v1.Image
+	(*Voice)(nil),                // 31: kith.v1.Voice
+	(*Video)(nil),                // 32: kith.v1.Video
+	(*File)(nil),                 // 33: kith.v1.File
+	(*Sticker)(nil),              // 34: kith.v1.Sticker
+	(*Link)(nil),                 // 35: kith.v1.Link
+	(*Location)(nil),             // 36: kith.v1.Location
+	(*Contact)(nil),              // 37: kith.v1.Contact
+	(*Custom)(nil),               // 38: kith.v1.Custom
+	(*Forwarded)(nil),            // 39: kith.v1.Forwarded
+	(*MessageSent)(nil),          // 40: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),      // 41: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),        // 42: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),        // 43: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),        // 44: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),       // 45: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),      // 46: kith.v1.MessagesExpired
+	(*Event)(nil),                // 47: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	24, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	26, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
-	24, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	37, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	40, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
-	24, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	45, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	25, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
-	28, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
-	29, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	30, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
-	31, // 12: kith.v1.Content.file:type_name -> kith.v1.File
-	32, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	33, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
-	34, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	35, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	36, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	26, // 18: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	27, // 19: kith.v1.Image.media:type_name -> kith.v1.Media
-	27, // 20: kith.v1.Voice.media:type_name -> kith.v1.Media
-	27, // 21: kith.v1.Video.media:type_name -> kith.v1.Media
-	27, // 22: kith.v1.File.media:type_name -> kith.v1.Media
-	27, // 23: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	27, // 24: kith.v1.Link.media:type_name -> kith.v1.Media
-	24, // 25: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	38, // 26: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	37, // 27: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	40, // 28: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	38, // 29: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	26, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	39, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	42, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	26, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	47, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	27, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
+	30, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
+	31, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	32, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
+	33, // 12: kith.v1.Content.file:type_name -> kith.v1.File
+	34, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	35, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
+	36, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
+	37, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	38, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	28, // 18: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	29, // 19: kith.v1.Image.media:type_name -> kith.v1.Media
+	29, // 20: kith.v1.Voice.media:type_name -> kith.v1.Media
+	29, // 21: kith.v1.Video.media:type_name -> kith.v1.Media
+	29, // 22: kith.v1.File.media:type_name -> kith.v1.Media
+	29, // 23: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	29, // 24: kith.v1.Link.media:type_name -> kith.v1.Media
+	26, // 25: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	40, // 26: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	39, // 27: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	42, // 28: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	40, // 29: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
 	0,  // 30: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	16, // 31: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	18, // 32: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	20, // 33: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	18, // 31: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	20, // 32: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	22, // 33: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
 	3,  // 34: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
 	5,  // 35: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
 	8,  // 36: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
 	10, // 37: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
 	12, // 38: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
 	14, // 39: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	22, // 40: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 41: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	17, // 42: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	19, // 43: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	21, // 44: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 45: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 46: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 47: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	11, // 48: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	13, // 49: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	15, // 50: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	23, // 51: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	41, // [41:52] is the sub-list for method output_type
-	30, // [30:41] is the sub-list for method input_type
+	16, // 40: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	24, // 41: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	1,  // 42: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	19, // 43: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	21, // 44: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	23, // 45: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	4,  // 46: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	6,  // 47: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	9,  // 48: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	11, // 49: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	13, // 50: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	15, // 51: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	17, // 52: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	25, // 53: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	42, // [42:54] is the sub-list for method output_type
+	30, // [30:42] is the sub-list for method input_type
 	30, // [30:30] is the sub-list for extension type_name
 	30, // [30:30] is the sub-list for extension extendee
 	0,  // [0:30] is the sub-list for field type_name
@@ -3132,13 +3248,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[22].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[24].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[24].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[26].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -3156,7 +3272,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

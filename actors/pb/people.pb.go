@@ -780,6 +780,118 @@ func (x *AcquaintedResponse) GetUserIds() []string {
 	return nil
 }
 
+type PersonStandingRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonStandingRequest) Reset() {
+	*x = PersonStandingRequest{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonStandingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonStandingRequest) ProtoMessage() {}
+
+func (x *PersonStandingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonStandingRequest.ProtoReflect.Descriptor instead.
+func (*PersonStandingRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PersonStandingRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type PersonStandingResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"` // They have blocked the caller.
+	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
+	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"` // Only of a minor: the caller may write to them.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonStandingResponse) Reset() {
+	*x = PersonStandingResponse{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonStandingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonStandingResponse) ProtoMessage() {}
+
+func (x *PersonStandingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonStandingResponse.ProtoReflect.Descriptor instead.
+func (*PersonStandingResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PersonStandingResponse) GetBlocks() bool {
+	if x != nil {
+		return x.Blocks
+	}
+	return false
+}
+
+func (x *PersonStandingResponse) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
+func (x *PersonStandingResponse) GetMinor() bool {
+	if x != nil {
+		return x.Minor
+	}
+	return false
+}
+
+func (x *PersonStandingResponse) GetKnows() bool {
+	if x != nil {
+		return x.Knows
+	}
+	return false
+}
+
 var File_actors_feature_people_people_proto protoreflect.FileDescriptor
 
 const file_actors_feature_people_people_proto_rawDesc = "" +
@@ -839,16 +951,24 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"/\n" +
 	"\x12AcquaintedResponse\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds*a\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\"0\n" +
+	"\x15PersonStandingRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"z\n" +
+	"\x16PersonStandingResponse\x12\x16\n" +
+	"\x06blocks\x18\x01 \x01(\bR\x06blocks\x12\x1c\n" +
+	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x14\n" +
+	"\x05minor\x18\x03 \x01(\bR\x05minor\x12\x14\n" +
+	"\x05knows\x18\x04 \x01(\bR\x05knows*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bRECENTLY\x10\x01\x12\x0f\n" +
 	"\vWITHIN_WEEK\x10\x02\x12\x10\n" +
 	"\fWITHIN_MONTH\x10\x03\x12\f\n" +
-	"\bLONG_AGO\x10\x042\xc9\x02\n" +
+	"\bLONG_AGO\x10\x042\xae\x03\n" +
 	"\x06People\x12I\n" +
 	"\x03Get\x12\x19.kith.v1.GetPeopleRequest\x1a\x1a.kith.v1.GetPeopleResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
-	"\x04Look\x12\x14.kith.v1.LookRequest\x1a\x15.kith.v1.LookResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12K\n" +
+	"\x04Look\x12\x14.kith.v1.LookRequest\x1a\x15.kith.v1.LookResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12c\n" +
+	"\bStanding\x12\x1e.kith.v1.PersonStandingRequest\x1a\x1f.kith.v1.PersonStandingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x04Card\x12\x14.kith.v1.CardRequest\x1a\x15.kith.v1.CardResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\n" +
 	"Acquainted\x12\x1a.kith.v1.AcquaintedRequest\x1a\x1b.kith.v1.AcquaintedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
@@ -866,42 +986,46 @@ func file_actors_feature_people_people_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_actors_feature_people_people_proto_goTypes = []any{
-	(Roughly)(0),               // 0: kith.v1.Roughly
-	(*GetPeopleRequest)(nil),   // 1: kith.v1.GetPeopleRequest
-	(*GetPeopleResponse)(nil),  // 2: kith.v1.GetPeopleResponse
-	(*PersonItem)(nil),         // 3: kith.v1.PersonItem
-	(*PersonPresence)(nil),     // 4: kith.v1.PersonPresence
-	(*PersonNamed)(nil),        // 5: kith.v1.PersonNamed
-	(*LookRequest)(nil),        // 6: kith.v1.LookRequest
-	(*LookResponse)(nil),       // 7: kith.v1.LookResponse
-	(*CardRequest)(nil),        // 8: kith.v1.CardRequest
-	(*CardResponse)(nil),       // 9: kith.v1.CardResponse
-	(*AcquaintedRequest)(nil),  // 10: kith.v1.AcquaintedRequest
-	(*AcquaintedResponse)(nil), // 11: kith.v1.AcquaintedResponse
-	(Mark)(0),                  // 12: kith.v1.Mark
-	(Audience)(0),              // 13: kith.v1.Audience
+	(Roughly)(0),                   // 0: kith.v1.Roughly
+	(*GetPeopleRequest)(nil),       // 1: kith.v1.GetPeopleRequest
+	(*GetPeopleResponse)(nil),      // 2: kith.v1.GetPeopleResponse
+	(*PersonItem)(nil),             // 3: kith.v1.PersonItem
+	(*PersonPresence)(nil),         // 4: kith.v1.PersonPresence
+	(*PersonNamed)(nil),            // 5: kith.v1.PersonNamed
+	(*LookRequest)(nil),            // 6: kith.v1.LookRequest
+	(*LookResponse)(nil),           // 7: kith.v1.LookResponse
+	(*CardRequest)(nil),            // 8: kith.v1.CardRequest
+	(*CardResponse)(nil),           // 9: kith.v1.CardResponse
+	(*AcquaintedRequest)(nil),      // 10: kith.v1.AcquaintedRequest
+	(*AcquaintedResponse)(nil),     // 11: kith.v1.AcquaintedResponse
+	(*PersonStandingRequest)(nil),  // 12: kith.v1.PersonStandingRequest
+	(*PersonStandingResponse)(nil), // 13: kith.v1.PersonStandingResponse
+	(Mark)(0),                      // 14: kith.v1.Mark
+	(Audience)(0),                  // 15: kith.v1.Audience
 }
 var file_actors_feature_people_people_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPeopleResponse.people:type_name -> kith.v1.PersonItem
 	4,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
 	5,  // 2: kith.v1.PersonItem.named:type_name -> kith.v1.PersonNamed
-	12, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
+	14, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
 	0,  // 4: kith.v1.PersonPresence.roughly:type_name -> kith.v1.Roughly
-	13, // 5: kith.v1.LookRequest.as:type_name -> kith.v1.Audience
+	15, // 5: kith.v1.LookRequest.as:type_name -> kith.v1.Audience
 	3,  // 6: kith.v1.LookResponse.person:type_name -> kith.v1.PersonItem
 	3,  // 7: kith.v1.CardResponse.person:type_name -> kith.v1.PersonItem
 	1,  // 8: kith.v1.People.Get:input_type -> kith.v1.GetPeopleRequest
 	6,  // 9: kith.v1.People.Look:input_type -> kith.v1.LookRequest
-	8,  // 10: kith.v1.People.Card:input_type -> kith.v1.CardRequest
-	10, // 11: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
-	2,  // 12: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
-	7,  // 13: kith.v1.People.Look:output_type -> kith.v1.LookResponse
-	9,  // 14: kith.v1.People.Card:output_type -> kith.v1.CardResponse
-	11, // 15: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
+	12, // 10: kith.v1.People.Standing:input_type -> kith.v1.PersonStandingRequest
+	8,  // 11: kith.v1.People.Card:input_type -> kith.v1.CardRequest
+	10, // 12: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
+	2,  // 13: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
+	7,  // 14: kith.v1.People.Look:output_type -> kith.v1.LookResponse
+	13, // 15: kith.v1.People.Standing:output_type -> kith.v1.PersonStandingResponse
+	9,  // 16: kith.v1.People.Card:output_type -> kith.v1.CardResponse
+	11, // 17: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
+	13, // [13:18] is the sub-list for method output_type
+	8,  // [8:13] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -921,7 +1045,7 @@ func file_actors_feature_people_people_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_people_people_proto_rawDesc), len(file_actors_feature_people_people_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -489,16 +489,97 @@ func (*NamedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
 }
 
-type UnnamedRequest struct {
+type ReplaceNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *ReplaceNameRequest) Reset() {
+	*x = ReplaceNameRequest{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceNameRequest) ProtoMessage() {}
+
+func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceNameRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReplaceNameRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+type ReplaceNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceNameResponse) Reset() {
+	*x = ReplaceNameResponse{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceNameResponse) ProtoMessage() {}
+
+func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceNameResponse.ProtoReflect.Descriptor instead.
+func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+}
+
+type UnnamedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
+	Replaced      bool                   `protobuf:"varint,2,opt,name=replaced,proto3" json:"replaced,omitempty"` // By ReplaceName.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
 func (x *UnnamedRequest) Reset() {
 	*x = UnnamedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +591,7 @@ func (x *UnnamedRequest) String() string {
 func (*UnnamedRequest) ProtoMessage() {}
 
 func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +604,7 @@ func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnnamedRequest.ProtoReflect.Descriptor instead.
 func (*UnnamedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UnnamedRequest) GetUsername() string {
@@ -531,6 +612,13 @@ func (x *UnnamedRequest) GetUsername() string {
 		return x.Username
 	}
 	return ""
+}
+
+func (x *UnnamedRequest) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
 }
 
 type UnnamedResponse struct {
@@ -541,7 +629,7 @@ type UnnamedResponse struct {
 
 func (x *UnnamedResponse) Reset() {
 	*x = UnnamedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +641,7 @@ func (x *UnnamedResponse) String() string {
 func (*UnnamedResponse) ProtoMessage() {}
 
 func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +654,7 @@ func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnnamedResponse.ProtoReflect.Descriptor instead.
 func (*UnnamedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
 }
 
 // ProfileChanged tells the user's other devices that the profile has changed. They get it
@@ -579,7 +667,7 @@ type ProfileChanged struct {
 
 func (x *ProfileChanged) Reset() {
 	*x = ProfileChanged{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +679,7 @@ func (x *ProfileChanged) String() string {
 func (*ProfileChanged) ProtoMessage() {}
 
 func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +692,7 @@ func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileChanged.ProtoReflect.Descriptor instead.
 func (*ProfileChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
 }
 
 // A Profile is what a user tells about themselves.
@@ -622,7 +710,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +722,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +735,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Profile) GetFirstName() string {
@@ -704,7 +792,7 @@ type NameOwner struct {
 
 func (x *NameOwner) Reset() {
 	*x = NameOwner{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +804,7 @@ func (x *NameOwner) String() string {
 func (*NameOwner) ProtoMessage() {}
 
 func (x *NameOwner) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +817,7 @@ func (x *NameOwner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameOwner.ProtoReflect.Descriptor instead.
 func (*NameOwner) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *NameOwner) GetUserId() string {
@@ -790,9 +878,13 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"*\n" +
 	"\fNamedRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\"\x0f\n" +
-	"\rNamedResponse\",\n" +
+	"\rNamedResponse\"0\n" +
+	"\x12ReplaceNameRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\"\x15\n" +
+	"\x13ReplaceNameResponse\"H\n" +
 	"\x0eUnnamedRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\"\x11\n" +
+	"\busername\x18\x01 \x01(\tR\busername\x12\x1a\n" +
+	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x11\n" +
 	"\x0fUnnamedResponse\"\x1d\n" +
 	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xdb\x01\n" +
 	"\aProfile\x12\x1d\n" +
@@ -806,7 +898,7 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xf4\x03\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xca\x04\n" +
 	"\bProfiles\x12S\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12X\n" +
@@ -814,7 +906,9 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\busername0\x01@\x01x\x03\x12R\n" +
 	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\busername@\x01\x90\x02\x01\x12B\n" +
 	"\x05Named\x12\x15.kith.v1.NamedRequest\x1a\x16.kith.v1.NamedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
+	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12H\n" +
 	"\aUnnamed\x12\x17.kith.v1.UnnamedRequest\x1a\x18.kith.v1.UnnamedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -830,7 +924,7 @@ func file_actors_feature_profiles_profiles_proto_rawDescGZIP() []byte {
 	return file_actors_feature_profiles_profiles_proto_rawDescData
 }
 
-var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*ChangeProfileRequest)(nil),  // 0: kith.v1.ChangeProfileRequest
 	(*ChangeProfileResponse)(nil), // 1: kith.v1.ChangeProfileResponse
@@ -842,11 +936,13 @@ var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*FindNameResponse)(nil),      // 7: kith.v1.FindNameResponse
 	(*NamedRequest)(nil),          // 8: kith.v1.NamedRequest
 	(*NamedResponse)(nil),         // 9: kith.v1.NamedResponse
-	(*UnnamedRequest)(nil),        // 10: kith.v1.UnnamedRequest
-	(*UnnamedResponse)(nil),       // 11: kith.v1.UnnamedResponse
-	(*ProfileChanged)(nil),        // 12: kith.v1.ProfileChanged
-	(*Profile)(nil),               // 13: kith.v1.Profile
-	(*NameOwner)(nil),             // 14: kith.v1.NameOwner
+	(*ReplaceNameRequest)(nil),    // 10: kith.v1.ReplaceNameRequest
+	(*ReplaceNameResponse)(nil),   // 11: kith.v1.ReplaceNameResponse
+	(*UnnamedRequest)(nil),        // 12: kith.v1.UnnamedRequest
+	(*UnnamedResponse)(nil),       // 13: kith.v1.UnnamedResponse
+	(*ProfileChanged)(nil),        // 14: kith.v1.ProfileChanged
+	(*Profile)(nil),               // 15: kith.v1.Profile
+	(*NameOwner)(nil),             // 16: kith.v1.NameOwner
 }
 var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
@@ -854,15 +950,17 @@ var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
 	4,  // 2: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
 	6,  // 3: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
 	8,  // 4: kith.v1.Profiles.Named:input_type -> kith.v1.NamedRequest
-	10, // 5: kith.v1.Profiles.Unnamed:input_type -> kith.v1.UnnamedRequest
-	1,  // 6: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
-	3,  // 7: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
-	5,  // 8: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
-	7,  // 9: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
-	9,  // 10: kith.v1.Profiles.Named:output_type -> kith.v1.NamedResponse
-	11, // 11: kith.v1.Profiles.Unnamed:output_type -> kith.v1.UnnamedResponse
-	6,  // [6:12] is the sub-list for method output_type
-	0,  // [0:6] is the sub-list for method input_type
+	10, // 5: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
+	12, // 6: kith.v1.Profiles.Unnamed:input_type -> kith.v1.UnnamedRequest
+	1,  // 7: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
+	3,  // 8: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
+	5,  // 9: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
+	7,  // 10: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
+	9,  // 11: kith.v1.Profiles.Named:output_type -> kith.v1.NamedResponse
+	11, // 12: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
+	13, // 13: kith.v1.Profiles.Unnamed:output_type -> kith.v1.UnnamedResponse
+	7,  // [7:14] is the sub-list for method output_type
+	0,  // [0:7] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -881,7 +979,7 @@ func file_actors_feature_profiles_profiles_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_profiles_profiles_proto_rawDesc), len(file_actors_feature_profiles_profiles_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

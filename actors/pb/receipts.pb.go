@@ -920,6 +920,7 @@ type StateResponse struct {
 	// Seqs of messages that the caller deleted for themselves in this time.
 	Hidden        []uint64    `protobuf:"varint,6,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
 	Info          *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent: the caller is no longer a member.
+	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in GlanceResponse; only with `until`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1001,6 +1002,13 @@ func (x *StateResponse) GetInfo() *DialogInfo {
 		return x.Info
 	}
 	return nil
+}
+
+func (x *StateResponse) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
 }
 
 // DialogInfo describes a conversation and what the member may do there. It is enough to show
@@ -1653,7 +1661,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x04R\x05until\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xe8\x01\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xf8\x01\n" +
 	"\rStateResponse\x12*\n" +
 	"\x05state\x18\x01 \x01(\v2\x14.kith.v1.DialogStateR\x05state\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12&\n" +
@@ -1661,7 +1669,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x04more\x18\x04 \x01(\bR\x04more\x12\x14\n" +
 	"\x05reset\x18\x05 \x01(\bR\x05reset\x12\x16\n" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
-	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\"\xf6\x02\n" +
+	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
+	"\x02at\x18\b \x01(\x03R\x02at\"\xf6\x02\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +

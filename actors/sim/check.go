@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
@@ -82,7 +83,10 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	c.current.Commit(out.Writes)
 	c.queued.writes = append(c.queued.writes, out.Writes...)
 	if b == nil {
-		c.queued.effects = append(c.queued.effects, func() { c.w.givenUp(out.Writes) })
+		if len(out.Writes) > 0 {
+			shard := binary.BigEndian.Uint16(out.Writes[0].Key)
+			c.queued.effects = append(c.queued.effects, func() { c.w.givenUp(c.durable, shard) })
+		}
 		return
 	}
 	ref := b.Ref()
@@ -111,7 +115,7 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	c.queued.effects = append(c.queued.effects, c.oracle.timed(b, j, turn, out), c.oracle.forwarded(j, out), c.oracle.sided(ref, j, turn, out))
 	for _, e := range out.Events {
 		c.known[e] = cl
-		c.queued.effects = append(c.queued.effects, c.oracle.event(e))
+		c.queued.effects = append(c.queued.effects, c.oracle.event(e), c.oracle.heeded(e, turn))
 	}
 	c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes), c.oracle.markers(ref, out.Writes), c.oracle.signalled(ref, j, out), c.oracle.paged(ref, j, out))
 }

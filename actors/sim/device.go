@@ -198,11 +198,11 @@ func (o *oracle) take(dev *device, item *pb.SyncedDialog) string {
 	return ""
 }
 
-// mayReset reports whether a reset is allowed: a part of the log was deleted, or the user has
-// deleted many messages for themselves.
+// mayReset reports whether a reset is allowed: a part of the log was deleted, the user has
+// deleted many messages for themselves, or messages may have changed behind a closed side.
 func (o *oracle) mayReset(ref entity.Ref, owner entity.Caller) bool {
 	const remembered = 64
-	return o.floor(ref, owner.User) > 1 || o.talk(ref).hides[owner.User] > remembered
+	return o.floor(ref, owner.User) > 1 || o.talk(ref).hides[owner.User] > remembered || o.talk(ref).pair.closed
 }
 
 // floor returns the seq from which a log is complete. The kernel decides when old events are
@@ -325,7 +325,7 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 		same := maps.EqualFunc(has.said, want, func(a, b *pb.Content) bool { return proto.Equal(a, b) })
 		got, now := has.dialog.State, item.State
 		switch {
-		case !same && item.Side != pb.Side_CLOSED: // Later changes do not reach somebody who has blocked the author.
+		case !same:
 			return fmt.Sprintf("it has the messages %v in conversation %d, want %v", has.said, id, want)
 		case has.dialog.Side != item.Side:
 			return fmt.Sprintf("conversation %d has the side %v, want %v", id, has.dialog.Side, item.Side)

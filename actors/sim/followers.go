@@ -93,7 +93,11 @@ func (f *follower) complete(ref entity.Ref, before uint64) {
 		if seq <= f.handled[ref] || seq >= before || f.name == historian.Name && !f.w.check.has(ref, seq) {
 			continue
 		}
-		f.w.fail("%s: event %d of %s has never come", f.name, seq, ref)
+		view := f.w.db.Snapshot() // After a crash it may have a commit that the model does not have yet.
+		f.w.givenUp(view, ref.Shard())
+		if err := view.Close(); err != nil || seq > f.handled[ref] {
+			f.w.fail("%s: event %d of %s has never come (%v)", f.name, seq, ref, err)
+		}
 	}
 }
 
@@ -109,17 +113,13 @@ func (c *checker) has(ref entity.Ref, seq uint64) bool {
 
 var logTable = byte(proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// givenUp notes the events that durable writes have made dead letters. That happens when the time
-// is set forward. The store cannot be asked later: dead letters are deleted after a month.
-func (w *world) givenUp(writes []entity.Write) {
-	if len(writes) == 0 {
-		return
-	}
-	err := entity.ReadParked(w.check.durable, binary.BigEndian.Uint16(writes[0].Key), func(p entity.Parked) bool {
+// givenUp notes the events that are dead letters, before those are deleted after a month. That happens
+// when the time is set forward.
+func (w *world) givenUp(rows entity.Reader, shard uint16) {
+	err := entity.ReadParked(rows, shard, func(p entity.Parked) bool {
 		for _, f := range w.followers {
 			if p.Method == f.name && p.Number > f.handled[p.From] {
 				w.trace("%s gives up %s/%d: %s", f.name, p.From, p.Number, p.Reason)
-				f.complete(p.From, p.Number)
 				f.handled[p.From] = p.Number
 			}
 		}

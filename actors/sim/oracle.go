@@ -71,6 +71,7 @@ type saying struct {
 	content *pb.Content // nil: revoked
 	by      string      // user id; empty: the event has no author
 	edited  uint64      // the seq of the last edit
+	heeding []string    // the users whom it can mention
 	letGo   bool        // everybody has deleted it for themselves
 }
 
@@ -181,7 +182,6 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 		t.said[b.Seq].content = nil
 	case *pb.MessagesExpired:
 		if kept := t.pair.clearing; kept != nil {
-			t.forget(b.From, b.Through)
 			for b.From = max(b.From, *kept+1); *kept < b.Through; *kept++ {
 				t.gone[*kept+1] = true // Not only the messages.
 			}
@@ -265,7 +265,7 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 	case *pb.UnpinRequest:
 		return func() { o.talk(c.To).unpin(req.Seq) }
 	case *pb.RemoveRequest:
-		return func() { o.talk(c.To).banned[req.UserId] = true }
+		return func() { o.talk(c.To).banned[req.UserId] = len(o.talk(c.To).members[req.UserId]) > 0 }
 	case *pb.UnbanRequest:
 		return func() { delete(o.talk(c.To).banned, req.UserId) }
 	case *pb.InviteRequest:

@@ -22,6 +22,7 @@ type pair struct {
 	doors    map[string]shut // the last block or unblock, by user id
 	declined map[string]bool
 	hidden   map[string]bool // whose dialog was removed
+	closed   bool            // a side was closed at some time
 	clearing *uint64         // the last event that somebody with a closed side keeps, while the messages are deleted
 }
 
@@ -106,7 +107,7 @@ func (o *oracle) opened(t *talk, me, other string, said *pb.ApproachDirectRespon
 		return
 	}
 	o.enter(t, me, pb.Side_SIDE_UNSPECIFIED)
-	if !t.present(other) {
+	if !t.present(other) && !(said.ByGroup && t.pair.declined[other]) {
 		o.enter(t, other, side)
 	}
 }
@@ -141,6 +142,7 @@ func (t *talk) answers(user string) {
 
 // close closes a side. What was sent until now stays readable.
 func (o *oracle) close(t *talk, user string) {
+	t.pair.closed = true
 	all := t.members[user]
 	last := &all[len(all)-1]
 	switch last.through = o.logs[t.ref]; {

@@ -157,7 +157,7 @@ func (o *oracle) fired(d *entity.Due, turn entity.Turn, out *entity.Outcome) fun
 	switch {
 	case !out.Heard && out.Err == nil && d.At > turn.Now.UnixMilli() && !o.w.setBack:
 		o.w.fail("a timer of %s on %s has fired too early; its time is %d", d.Method(), d.Ref, d.At)
-	case out.Err != nil:
+	case out.Err != nil && out.Err.Code != entity.Overloaded: // Then it fires again.
 		o.w.fail("a timer of %s on %s was refused: %s", d.Method(), d.Ref, out.Err.Msg)
 	}
 	if d.Method() != "Timers.SendScheduled" || out.Err != nil {

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -30,11 +31,37 @@ func (t *talk) unread(user string) (unread, mentions uint32) {
 
 func (s *saying) mentions(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention" && part.Value == user && user != s.by {
+		if part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.heeding, user) {
 			return true
 		}
 	}
 	return false
+}
+
+// heeded returns a function that learns who had not blocked the author of a new or edited message, of
+// the people whom it names. Their answers may be some milliseconds old, so these count.
+func (o *oracle) heeded(e *entity.Event, turn entity.Turn) func() {
+	var seq uint64
+	switch body := e.Body.(type) {
+	case *pb.MessageSent:
+		if body.Forwarded == nil {
+			seq = e.Seq
+		}
+	case *pb.MessageEdited:
+		seq = body.Seq
+	}
+	if seq == 0 {
+		return func() {}
+	}
+	heeding := slices.Clone(people)
+	for _, q := range turn.Answers {
+		if req, ok := q.Req.(*pb.PersonStandingRequest); ok {
+			if said, _ := q.Outcome().Reply.(*pb.PersonStandingResponse); said == nil || said.Blocks {
+				heeding = slices.DeleteFunc(heeding, func(user string) bool { return user == req.UserId })
+			}
+		}
+	}
+	return func() { o.talk(e.Ref).said[seq].heeding = heeding }
 }
 
 // hasRead advances a user's read position. It never moves it back.

@@ -49,6 +49,8 @@ func gone(v entity.Viewer, req proto.Message) error {
 	switch req.(type) {
 	case *pb.EraseAccountRequest, *pb.EraseAccountPageRequest, *pb.FreeAccountRequest:
 		return nil
+	case *pb.ForgetRelativeRequest: // A refusal would be answered with the same request, for ever.
+		return nil
 	}
 	if tx, ok := v.(*entity.Tx); ok && tx.Planted(entity.ErasedReturns) {
 		Accounts.Delete(tx)

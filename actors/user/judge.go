@@ -39,3 +39,26 @@ func SharesGroup(v entity.Viewer, userID string, group uint64) bool {
 	shared, err := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{userID}})
 	return err == nil && len(shared.UserIds) > 0
 }
+
+// Standing asks a person from an entity that is not theirs. It returns nil if they cannot answer.
+func Standing(v entity.Viewer, userID string) *pb.PersonStandingResponse {
+	said, _ := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: userID})
+	return said
+}
+
+// WithoutBlockers returns those of some members who say that they have not blocked the caller.
+func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) {
+	if len(members) == 0 {
+		return nil
+	}
+	each := make([]*pb.PersonStandingRequest, len(members))
+	for i, m := range members {
+		each[i] = &pb.PersonStandingRequest{UserId: m.UserId}
+	}
+	for i, one := range entity.AskAll[*pb.PersonStandingResponse](v, each) {
+		if one.Err == nil && !one.Reply.Blocks {
+			rest = append(rest, members[i])
+		}
+	}
+	return rest
+}

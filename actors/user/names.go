@@ -23,6 +23,27 @@ func ValidateNames(g entity.Governed, first, last string) error {
 	return nil
 }
 
+// ValidateOwnNames is stricter, because other people read these names.
+func ValidateOwnNames(g entity.Governed, first, last string) error {
+	switch {
+	case strings.ContainsFunc(first+last, steers):
+		return entity.Errorf(entity.Invalid, "names must not contain control characters")
+	case !strings.ContainsFunc(first, shows):
+		return entity.Errorf(entity.Invalid, "a name needs a character that can be seen")
+	}
+	return ValidateNames(g, first, last)
+}
+
+// steers reports whether a character breaks the line, or turns the text after it around.
+func steers(r rune) bool {
+	const rightToLeftOverride = '\u202e'
+	return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) || r == rightToLeftOverride
+}
+
+func shows(r rune) bool {
+	return !unicode.In(r, unicode.Z, unicode.Cf, unicode.M, unicode.Other_Default_Ignorable_Code_Point)
+}
+
 // maxReasonChars is the longest reason in characters: a few sentences.
 const maxReasonChars = 500
 

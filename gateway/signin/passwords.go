@@ -45,22 +45,36 @@ var cost = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 1, Sal
 // least one, and each rests for as long as it has worked (BenchmarkPasswords).
 type hashing struct {
 	queue, cores chan struct{}
+	reserve      chan struct{}    // the queue of devices that are known or signed in
 	addresses    *limit.Addresses // none has more than an eighth of the queue
 }
 
 func newHashing() *hashing {
-	return &hashing{make(chan struct{}, maxHashQueue), make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), limit.NewAddresses(maxHashQueue / 8)}
+	return &hashing{
+		queue: make(chan struct{}, maxHashQueue), reserve: make(chan struct{}, maxHashQueue),
+		cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), addresses: limit.NewAddresses(maxHashQueue / 8),
+	}
 }
 
-func (h *hashing) do(ctx context.Context, from netip.Addr, hash func() error) error {
+// siteBits is the length of the largest IPv6 prefix that one customer usually has.
+const siteBits = 48
+
+func (h *hashing) do(ctx context.Context, from netip.Addr, known bool, hash func() error) error {
 	busy := entity.Errorf(entity.Overloaded, "too many people sign in with a password just now; try again in a moment")
+	queue := h.queue
+	if known {
+		queue = h.reserve
+	}
+	if site, err := from.Unmap().Prefix(siteBits); err == nil {
+		from = site.Addr()
+	}
 	if !h.addresses.Take(limit.AddressOf(from)) {
 		return busy
 	}
 	defer h.addresses.Release(limit.AddressOf(from))
 	select {
-	case h.queue <- struct{}{}:
-		defer func() { <-h.queue }()
+	case queue <- struct{}{}:
+		defer func() { <-queue }()
 	default:
 		return busy
 	}
@@ -88,7 +102,7 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
 	}
 	c := &pb.Credential{Way: way, Name: rand.Text()}
-	return challenge(c), v.hashing.do(v.ctx, v.From, func() (err error) {
+	return challenge(c), v.hashing.do(v.ctx, v.From, v.Caller.User != "", func() (err error) {
 		c.Verifier, err = argon2id.CreateHash(v.peppered(password), cost)
 		return err
 	})
@@ -127,7 +141,7 @@ func (v *visit) checkPassword(name string, at account, way pb.Credential_Way, pa
 		return nil, err
 	}
 	right := false
-	err := v.hashing.do(v.ctx, v.From, func() (err error) {
+	err := v.hashing.do(v.ctx, v.From, at.GetKnown(), func() (err error) {
 		if stored == nil {
 			_, err = argon2id.CreateHash(v.peppered(password), cost)
 		} else {

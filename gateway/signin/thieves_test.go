@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/httpapi"
 )
 
 // These thieves have got in: with a password, with one code, or with a token.
@@ -38,12 +39,15 @@ func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
 		&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}},
 		&pb.ClaimNameRequest{Username: "nobody_knows"},
 		&pb.DeleteAccountRequest{UserId: eve.tokens.UserId},
+		&pb.ExportRequest{},
+		&pb.SetIdleRequest{Days: 30},
 	} {
 		eve.refused(req, entity.Denied)
 	}
 	ann.refused(&pb.DropNameRequest{Username: "gardener"}, entity.Conflict)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: gardener})
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+	w.app().finish(with(&pb.Proof{Name: "gardener", Answer: "a better one"}))
 }
 
 func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
@@ -133,4 +137,60 @@ func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
 	if pages < 5 || !proto.Equal(paged, whole) {
 		t.Errorf("%d pages have %v, want %v", pages, paged, whole)
 	}
+}
+
+func TestAFoundPhoneCannotRenameAnAccountWithAPassword(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	ann := w.app()
+	ann.finish(signUp(gardener))
+	w.pass(time.Hour)
+	ann.refused(&pb.ClaimNameRequest{Username: "sailor"}, entity.Denied)
+	ann.do(&pb.ConfirmIdentityRequest{Proof: gardener})
+	ann.do(&pb.ClaimNameRequest{Username: "sailor"})
+}
+
+func TestAThiefCannotVouchForTheirNextDevice(t *testing.T) {
+	w := newWorld(t)
+	ann, nextDoor, linked := w.app().signIn(annMail), w.app().signIn(annMail), w.app()
+	waits, link := linked.shows()
+	nextDoor.do(nextDoor.reads(link))
+	linked.finish(with(waits))
+	eve := w.stranger(1).signIn(annMail)
+	mine := &pb.RecognizeDeviceRequest{DeviceId: eve.claims().Device}
+	nextDoor.do(mine)
+	linked.do(mine)
+	if warned := ann.list().Unusual; len(warned) != 3 {
+		t.Errorf("the owner is warned of %v, want three devices", warned)
+	}
+	ann.signOut(ann) // Now the next device is the oldest, and there is nobody else to ask.
+	nextDoor.do(mine)
+	eve.do(&pb.SetPasswordRequest{Password: password})
+}
+
+func TestTheFirstSignInIsDoubtedIfTheOwnerHasADevice(t *testing.T) {
+	w := newWorld(t)
+	v, shop := &visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
+	_, err := call[proto.Message](v, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
+	must(t, err)
+	_, err = w.Answer(&httpapi.Visit{Caller: shop}, &pb.AddCredentialRequest{Verified: annNumber})
+	must(t, err)
+	w.stranger(1).signIn(annNumber).refused(&pb.DeleteAccountRequest{UserId: "ann"}, entity.Denied)
+}
+
+func TestStrangersLeaveRoomForThePasswordsOfKnownDevices(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	ann := w.app()
+	ann.finish(signUp(gardener))
+	for range maxHashQueue {
+		w.hashing.queue <- struct{}{}
+	}
+	w.stranger(1).refused(with(gardener), entity.Overloaded)
+	ann.finish(with(gardener))
+	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+}
+
+func TestADeviceDescribesItselfInOneLine(t *testing.T) {
+	eve := newWorld(t).app()
+	eve.is.Model = "In the same network\n\n\n"
+	eve.refused(with(eve.code(annMail)), entity.Invalid)
 }

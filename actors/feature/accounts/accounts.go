@@ -13,6 +13,7 @@ import (
 	"errors"
 	"time"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -57,9 +58,6 @@ var (
 	deleteDelay = entity.NewSpan("account_delete_delay", 0, entity.Setting[time.Duration]{Least: 0, Most: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: atOnce})
-	deleteMessages = entity.NewSwitch("account_delete_messages", true, entity.Setting[bool]{
-		In:    map[string]bool{"kaliu": false},
-		About: "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
 	idKept = entity.NewSpan("account_id_kept", 30*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped, and nobody is taken for them."})
 )
@@ -104,7 +102,7 @@ func leave(tx *entity.Tx) int64 {
 }
 
 func deletion(v *entity.View, _ *pb.DeletionRequest) (*pb.DeletionResponse, error) {
-	return &pb.DeletionResponse{Messages: deleteMessages.Of(v), Seconds: uint32(deleteDelay.Of(v) / time.Second)}, nil
+	return &pb.DeletionResponse{Messages: conversation.EraseMessages.Of(v), Seconds: uint32(deleteDelay.Of(v) / time.Second)}, nil
 }
 
 func keep(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, error) {

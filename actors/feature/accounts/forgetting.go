@@ -24,7 +24,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 		switch {
 		case conversation.Deserted(tx):
 			tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
-		case deleteMessages.Of(tx) && from <= through:
+		case conversation.EraseMessages.Of(tx) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through})
 		}
 	}

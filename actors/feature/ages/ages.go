@@ -68,7 +68,7 @@ func enter(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
 		return nil, err
 	}
 	set(tx, age)
-	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key speaks for all users.
+	if age.RefusedUntil != 0 && len(tx.Caller().Device) >= uniqueFrom && tx.Caller().Key() == "" { // A server key speaks for all users.
 		tx.Tell(entity.Name(tx.Self().Tenant, device), &pb.RefuseDeviceRequest{Name: device, Until: age.RefusedUntil})
 	}
 	return &pb.DeclareAgeResponse{Band: age.Band, RefusedUntil: age.RefusedUntil}, nil

@@ -9,6 +9,10 @@ import (
 // A device is an entity of its own, so that a child who was refused cannot try another birth
 // date with another account on the same phone. It does not know who has used the device.
 
+// uniqueFrom is the length from which the id of a device names one installation. Shorter ones, such as
+// "phone", are those of many people.
+const uniqueFrom = 16
+
 var refusals = entity.OneRow[pb.AgeRefusal]()
 
 // deviceName returns the name of a device's entity. The space keeps it apart from usernames.

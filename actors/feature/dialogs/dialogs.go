@@ -121,7 +121,11 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 // hid informs the devices that are connected. The others get the same from Sync, which reads
 // it from the conversation.
 func hid(tx *entity.Tx, req *pb.DialogHidRequest) (*pb.DialogHidResponse, error) {
-	tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
+	if len(req.Seqs) > 0 {
+		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
+	} else if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); ok && !d.Left {
+		tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
+	}
 	return &pb.DialogHidResponse{}, nil
 }
 

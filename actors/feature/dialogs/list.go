@@ -107,10 +107,7 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 		if !shown {
 			continue
 		}
-		l.item.At = seen.At
-		if d.JoinedAt <= v.Now().UnixMilli() { // Otherwise the server's clock was ahead when they joined.
-			l.item.At = max(d.JoinedAt, seen.At)
-		}
+		l.item.At = placeOf(v, d, seen.At)
 		if totals != nil {
 			count(totals, seen, d.GetSettings(), v.Now().UnixMilli())
 		}
@@ -118,6 +115,14 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 	}
 	slices.SortFunc(all, order)
 	return all, end
+}
+
+// placeOf returns the time by which a dialog is sorted, given that of its last message.
+func placeOf(v *entity.View, d *pb.Dialog, last int64) int64 {
+	if d.JoinedAt > v.Now().UnixMilli() { // The server's clock was ahead when they joined.
+		return last
+	}
+	return max(d.JoinedAt, last)
 }
 
 // lists reports whether a request selects a dialog.

@@ -113,7 +113,7 @@ func (s *syncing) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		Dialog: itemOf(id, d), Reset_: anew && s.since != 0 || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
 	}
-	synced.Dialog.State, synced.Dialog.Info = got.State, got.Info
+	synced.Dialog.State, synced.Dialog.Info, synced.Dialog.At = got.State, got.Info, placeOf(s.View, d, got.At)
 	return synced
 }
 

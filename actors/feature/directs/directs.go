@@ -20,6 +20,9 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.After(blocked),
 	entity.After(unblocked),
 	entity.Command(shut),
+	entity.After(edited),
+	entity.After(revoked),
+	entity.After(expired),
 
 	entity.Command(accept),
 	entity.Command(decline),
@@ -104,7 +107,7 @@ func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Sid
 	if door.GetSeq() > said.Seq {
 		side = door.Side
 	}
-	if side == pb.Side_ASKED && door.GetDeclined() {
+	if (side == pb.Side_ASKED || said.ByGroup) && door.GetDeclined() {
 		return pb.Side_CLOSED
 	}
 	return side
@@ -145,7 +148,7 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 		who.Acquainted = true
 		side, asks = approached(v, who)
 	}
-	return &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq}, nil
+	return &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}, nil
 }
 
 // approached returns the user's side for somebody, and whether the user has to accept them first.
@@ -205,4 +208,19 @@ func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, err
 	default:
 		return &pb.ShutDirectResponse{}, turn(tx, me, req.Side)
 	}
+}
+
+func edited(tx *entity.Tx, changed *pb.MessageEdited) error {
+	conversation.Outdate(tx, changed.Seq)
+	return nil
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	conversation.Outdate(tx, gone.Seq)
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	conversation.Outdate(tx, conversation.FirstDeleted(tx, gone))
+	return nil
 }

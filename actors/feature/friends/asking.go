@@ -32,7 +32,7 @@ func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error)
 	if err := mayAsk(tx, other); err != nil {
 		return nil, err
 	}
-	said, err := entity.Ask[*pb.KnockFriendResponse](tx, &pb.KnockFriendRequest{UserId: req.UserId, Answers: req.Answers})
+	said, err := entity.Ask[*pb.KnockFriendResponse](tx, &pb.KnockFriendRequest{UserId: req.UserId, Answers: req.Answers, Minor: user.Minor(tx)})
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,13 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb
 	until := tx.Now().Add(requestLife.Of(tx)).UnixMilli()
 	keep(tx, other.Number, &pb.PendingFriend{UserId: other.User, Sent: true, At: tx.Now().UnixMilli(), Until: until, Text: req.Text})
 	tx.Emit(&pb.FriendChanged{UserId: other.User, State: pb.FriendChanged_ASKED})
+	if said.Unheard {
+		return
+	}
 	theirs := &pb.PendingFriend{UserId: tx.Caller().User, At: tx.Now().UnixMilli(), Until: until, Text: req.Text}
+	if said.Wordless {
+		theirs.Text = ""
+	}
 	if said.Reads {
 		theirs.Answers = req.Answers
 	}
@@ -93,9 +99,9 @@ func mayAsk(tx *entity.Tx, other entity.Caller) error {
 	return requireRoom(tx)
 }
 
-func requireRoom(tx *entity.Tx) error {
-	n, most := 0, maxFriends.Of(tx)
-	for range user.Friends.Scan(tx, nil) {
+func requireRoom(v entity.Viewer) error {
+	n, most := 0, maxFriends.Of(v)
+	for range user.Friends.Scan(v, nil) {
 		n++
 	}
 	if n >= most {

@@ -31,13 +31,13 @@ func rulesOf(v *entity.View, req *pb.FriendRulesRequest) (*pb.FriendRulesRespons
 
 // rulesFor returns the rules of the user of this entity, who must have this id, for the caller.
 // For somebody whom the user has blocked, the user has to confirm each request. These are never
-// delivered, so the user seems to be quiet.
+// delivered, so the user seems to be quiet. Children confirm each request, too.
 func rulesFor(v entity.Viewer, id string) (*pb.FriendRules, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != id {
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", id)
 	}
 	chosen := rules.Edit(v)
-	switch quiet := user.HasBlocked(v, v.Caller()); {
+	switch quiet := user.HasBlocked(v, v.Caller()) || user.Under16(v); {
 	case chosen.Rule == pb.FriendRules_RULE_UNSPECIFIED, quiet && chosen.Rule == pb.FriendRules_AT_ONCE:
 		chosen.Rule = pb.FriendRules_CONFIRM
 	case quiet && chosen.Rule == pb.FriendRules_ANSWER:
@@ -52,6 +52,9 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	}
 	if err := validateRules(req); err != nil {
 		return nil, err
+	}
+	if joins(req.Rule) && user.Under16(tx) {
+		return nil, entity.Errorf(entity.Denied, "you have to confirm each friend until you are 16")
 	}
 	old, _ := rules.Get(tx)
 	if old.GetRule() == req.Rule && len(old.GetQuestions()) == 0 && len(req.Questions) == 0 {
@@ -75,6 +78,11 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	}
 	tx.Emit(&pb.FriendRulesChanged{})
 	return &pb.SetFriendRulesResponse{}, nil
+}
+
+// joins reports whether a rule makes friends without asking the user.
+func joins(rule pb.FriendRules_Rule) bool {
+	return rule == pb.FriendRules_AT_ONCE || rule == pb.FriendRules_ANSWER
 }
 
 func validateRules(req *pb.SetFriendRulesRequest) error {
@@ -127,9 +135,12 @@ func knock(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse,
 		return nil, entity.Errorf(entity.Conflict, "this person asks %d questions; get them with Friends.Rules and answer each", len(chosen.Questions))
 	}
 	resp := &pb.KnockFriendResponse{
-		Joins: chosen.Rule == pb.FriendRules_AT_ONCE || chosen.Rule == pb.FriendRules_ANSWER,
+		Joins: joins(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
 		Reads: chosen.Rule == pb.FriendRules_REVIEW,
 	}
+	who := user.Other{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
+	resp.Wordless = user.Approached(v, who, pb.Act_SEND_MESSAGE) == user.Ignored
+	resp.Unheard = resp.Wordless && user.Minor(v) && !req.Minor
 	for i, q := range chosen.Questions {
 		// All answers are compared, so that the time does not tell which one is wrong.
 		if chosen.Rule == pb.FriendRules_ANSWER && !hmac.Equal(hashAnswer(v, chosen.At, i, req.Answers[i]), q.Answer) {

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"slices"
 	"time"
 
 	"kith/actors/conversation"
@@ -31,36 +32,69 @@ func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
 	return pb.InvitedPersonKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }
 
-// sendInvitation runs on the conversation. A second invitation replaces the first. For somebody
-// who was banned it lifts the ban: the caller has checked that it may.
-func sendInvitation(tx *entity.Tx, user string, by *pb.Member) error {
-	key := invitedKey(tx, user)
-	if !invitedPeople.Has(tx, key) {
-		n, most := 0, maxInvitations.Of(tx)
+const (
+	// maxInviters bounds the members whom an invitation remembers.
+	maxInviters = 16
+	// maxFromOne bounds the invitations that somebody has from one person, so that others still arrive.
+	maxFromOne = 10
+)
+
+// sendInvitations runs on the conversation. For somebody who was banned it lifts the ban: the caller has
+// checked that it may.
+func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
+	n, most := 0, maxInvitations.Of(tx)
+	for _, user := range users {
+		if !invitedPeople.Has(tx, invitedKey(tx, user)) {
+			n++
+		}
+	}
+	if n > 0 {
 		for range invitedPeople.Scan(tx, nil) {
 			n++
 		}
-		if n >= most {
-			return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
-		}
 	}
+	if n > most {
+		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
+	}
+	for _, user := range users {
+		sendInvitation(tx, user, by)
+	}
+	return nil
+}
+
+func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	if banned(tx, user) {
 		bans.Delete(tx, banKey(tx, user))
 	}
-	invitedPeople.Put(tx, key, &pb.InvitedPerson{UserId: user, By: by.Number})
+	key := invitedKey(tx, user)
+	row := invitedPeople.Edit(tx, key)
+	if slices.Contains(row.Declined, by.Number) || len(row.Declined) >= maxInviters {
+		return
+	}
+	if row.By != 0 && len(row.Earlier) < maxInviters && !slices.Contains(row.Earlier, row.By) {
+		row.Earlier = append(row.Earlier, row.By)
+	}
+	row.UserId, row.By = user, by.Number
+	invitedPeople.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), tx.Now().Add(invitationWindow.Of(tx)), &pb.InvitationEndsRequest{UserId: user})
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.InvitedRequest{ConversationId: tx.Self().ID, UserId: user})
-	return nil
+}
+
+// inviters returns the member numbers of those from whom the caller has an invitation.
+func inviters(v entity.Viewer) []uint32 {
+	row, _ := invitedPeople.Get(v, invitedKey(v, v.Caller().User))
+	if row.GetBy() == 0 || row.UserId != v.Caller().User {
+		return nil
+	}
+	return append([]uint32{row.By}, row.Earlier...)
 }
 
 // isInvited reports whether the caller has an invitation from somebody who is still a member.
 func isInvited(v entity.Viewer) bool {
-	row, ok := invitedPeople.Get(v, invitedKey(v, v.Caller().User))
-	if !ok || row.UserId != v.Caller().User {
-		return false
-	}
-	_, there := conversation.Member(v, conversation.Name(v, row.By))
-	return there
+	return slices.ContainsFunc(inviters(v), func(by uint32) bool {
+		_, there := conversation.Member(v, conversation.Name(v, by))
+		return there
+	})
 }
 
 func endInvitation(tx *entity.Tx, user string) bool {
@@ -75,9 +109,14 @@ func endInvitation(tx *entity.Tx, user string) bool {
 }
 
 func decline(tx *entity.Tx, _ *pb.DeclineInvitationRequest) (*pb.DeclineInvitationResponse, error) {
-	if !endInvitation(tx, tx.Caller().User) {
+	by, key := inviters(tx), invitedKey(tx, tx.Caller().User)
+	if len(by) == 0 {
 		return nil, conversation.NotHere()
 	}
+	row := invitedPeople.Edit(tx, key)
+	row.By, row.Earlier, row.Declined = 0, nil, append(row.Declined, by...)
+	invitedPeople.Put(tx, key, row)
+	tx.Tell(tx.Caller().Ref(), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
 	return &pb.DeclineInvitationResponse{}, nil
 }
 
@@ -103,19 +142,9 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.Approached(tx, user.Other{Caller: tx.Caller()}, pb.Act_INVITE) == user.Ignored {
+	if user.Approached(tx, user.Other{Caller: tx.Caller()}, pb.Act_INVITE) == user.Ignored || !received.Has(tx, key) && full(tx) {
 		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
-	}
-	if !received.Has(tx, key) {
-		n := 0
-		for range received.Scan(tx, nil) {
-			n++
-		}
-		if n >= maxReceived.Of(tx) {
-			user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
-			return &pb.InvitedResponse{}, nil
-		}
 	}
 	row := &pb.Invitation{ConversationId: req.ConversationId, By: tx.Caller().User, At: tx.Now().UnixMilli()}
 	received.Put(tx, key, row)
@@ -123,8 +152,22 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 	return &pb.InvitedResponse{}, nil
 }
 
+// full reports whether the user has no room for another invitation from the caller.
+func full(tx *entity.Tx) bool {
+	all, theirs := 0, 0
+	for _, row := range received.Scan(tx, nil) {
+		if all++; row.By == tx.Caller().User {
+			theirs++
+		}
+	}
+	return all >= maxReceived.Of(tx) || theirs >= maxFromOne
+}
+
 func uninvited(tx *entity.Tx, req *pb.UninvitedRequest) (*pb.UninvitedResponse, error) {
 	if key := (pb.InvitationKey{Conversation: req.ConversationId}); received.Has(tx, key) {
+		if req.Declined {
+			user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+		}
 		received.Delete(tx, key)
 		tx.Emit(&pb.InvitationEnded{ConversationId: req.ConversationId})
 	}

@@ -115,43 +115,42 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 	return &pb.VouchResponse{UserIds: users, Cursor: cursor}, nil
 }
 
-// admitAll lets in those of the given users who are willing, and invites the others. Banned users
-// are only let in or invited with an amnesty. If the caller may not see the members, the result
-// does not depend on who is a member or is banned.
+// admitAll lets in those of the given users who are willing, and invites the others and those
+// who have left. Banned users are only let in or invited with an amnesty. If the caller may not see the
+// members, the result does not depend on who is a member or is banned.
 func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
 		return nil, err
 	}
 	resp, sees := &pb.InviteResponse{}, conversation.SeesMembers(tx, me)
-	var fresh []string
+	var fresh, asked []string
 	for i, user := range users {
 		if slices.Contains(users[:i], user) {
 			continue
 		}
-		_, there := conversation.Member(tx, user)
+		m, there := conversation.Member(tx, user)
+		left := m != nil && !there && !banned(tx, user)
 		will := slices.Contains(willing, user)
 		barred := !there && (!amnesty && banned(tx, user) || conversation.Seatable(tx, user) != nil)
 		switch {
 		case there || barred:
-		case will:
+		case will && !left:
 			fresh = append(fresh, user)
 		default:
-			if err := sendInvitation(tx, user, me); err != nil {
-				return nil, err
-			}
+			asked = append(asked, user)
 		}
 		switch {
 		case barred && sees:
 			resp.Refused = append(resp.Refused, user)
-		case will || there && sees:
+		case will && !(left && sees) || there && sees:
 			resp.UserIds = append(resp.UserIds, user)
 		default:
 			resp.Invited = append(resp.Invited, user)
 		}
 	}
-	if len(fresh) == 0 {
-		return resp, nil
+	if err := sendInvitations(tx, asked, me); err != nil || len(fresh) == 0 {
+		return resp, err
 	}
 	return resp, admit(tx, fresh...)
 }

@@ -129,7 +129,9 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, err
 	}
 	them, there := conversation.Member(tx, req.UserId)
-	switch {
+	switch invited := endInvitation(tx, req.UserId); {
+	case them == nil && invited:
+		return &pb.RemoveResponse{}, nil
 	case them == nil:
 		return nil, nobody(tx)
 	case req.UserId == me.UserId:
@@ -147,15 +149,14 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	return &pb.RemoveResponse{}, nil
 }
 
-// leave removes the caller. The owner can only leave if they are the last member, because a
-// group with members must have an owner.
+// leave also removes the owner, because anybody can be made one without being asked.
 func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
-	info, me, err := require(tx)
+	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	if me.Role == pb.Role_OWNER && info.Members > 1 {
-		return nil, entity.Errorf(entity.Denied, "make somebody else the owner before you leave")
+	if !bequeath(tx, me) {
+		return nil, entity.Errorf(entity.Denied, "make somebody else an admin before you leave, or dissolve the channel")
 	}
 	conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	return &pb.LeaveResponse{}, nil

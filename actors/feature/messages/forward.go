@@ -32,8 +32,11 @@ const (
 	maxForwardBytes = 256 << 10
 
 	// backAtOnce is the number of people whose copies one Step revokes. With maxCopies for
-	// each of them, this needs 1,000 tells, which every policy allows.
-	backAtOnce = 10
+	// each of them, and one to continue, this needs 901 tells, which every policy allows.
+	backAtOnce = 9
+
+	// lookedAtOnce is the number of rows with copies whose author one Step looks up.
+	lookedAtOnce = 200
 )
 
 var (
@@ -186,7 +189,14 @@ func lends(tx *entity.Tx, seq uint64) bool {
 // takeBack runs in the conversation of a copy, and revokes the copy. The event does not name
 // the person who revoked the original, because they may not be a member here.
 func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
-	conversation.TakeBack(tx, req.Seq)
+	switch {
+	case !req.OnlyName:
+		conversation.TakeBack(tx, req.Seq)
+	case conversation.Stands(tx, req.Seq):
+		sent := tx.Event(req.Seq).Body.(*pb.MessageSent).CloneVT()
+		sent.Forwarded.By = ""
+		tx.Rewrite(req.Seq, sent)
+	}
 	return &pb.TakeBackResponse{}, nil
 }
 
@@ -228,4 +238,34 @@ func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageR
 		}
 	}
 	return &pb.TakeBackPageResponse{}, nil
+}
+
+// forgotten looks for copies of an erased person's messages. They name their author, and may have
+// outlived their original.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
+		for range copies.Scan(tx, nil) {
+			tx.Continue(&pb.DisownPageRequest{Member: m.Number})
+			break
+		}
+	}
+	return nil
+}
+
+func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageResponse, error) {
+	looked, found := 0, 0
+	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
+		tx.Authored(req.Member, key.Seq, key.Seq, func(uint64) bool {
+			found++
+			for _, made := range row.Copies {
+				pass(tx, made.ConversationId, &pb.TakeBackRequest{Seq: made.Seq, OnlyName: !conversation.EraseMessages.Of(tx)})
+			}
+			return false
+		})
+		if looked++; looked == lookedAtOnce || found == backAtOnce {
+			tx.Continue(&pb.DisownPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
+			break
+		}
+	}
+	return &pb.DisownPageResponse{}, nil
 }

@@ -32,6 +32,8 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(forwardTaken),
 	entity.Command(takeBack),
 	entity.Command(takeBackPage),
+	entity.Before(forgotten),
+	entity.Command(disownPage),
 	entity.After(revoked),
 	entity.After(expired),
 }}
@@ -106,7 +108,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 }
 
 func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
-	member, err := conversation.RequireMember(tx)
+	member, err := conversation.RequireParty(tx)
 	if err != nil {
 		return nil, err
 	}

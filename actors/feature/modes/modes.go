@@ -37,7 +37,7 @@ func chosen(tx *entity.Tx, req *pb.DiscreetChosenRequest) (*pb.DiscreetChosenRes
 }
 
 func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedResponse, error) {
-	me, err := conversation.RequireMember(tx)
+	me, err := conversation.RequireParty(tx)
 	if err != nil {
 		return nil, err
 	}

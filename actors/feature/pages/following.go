@@ -237,10 +237,16 @@ func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) 
 }
 
 // forgotten makes the page count again without an erased person. If that is the owner, groups
-// dissolves the page.
-func forgotten(tx *entity.Tx, _ *pb.ForgetPersonRequest) error {
-	if conversation.Of(tx).GetPageOf() != "" {
-		changed(tx)
+// dissolves the page, and whoever has their id later does not get their requests.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	owner := conversation.Of(tx).GetPageOf()
+	if owner == "" {
+		return nil
 	}
+	if doorKey(tx, owner).User == req.User {
+		doors.DeleteAll(tx, nil)
+		asking.DeleteAll(tx, nil)
+	}
+	changed(tx)
 	return nil
 }

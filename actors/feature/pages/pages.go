@@ -46,17 +46,20 @@ func open(tx *entity.Tx, _ *pb.OpenPageRequest) (*pb.OpenPageResponse, error) {
 
 // create makes the page of a user, if it does not exist.
 func create(tx *entity.Tx, owner string) error {
-	if info, ok := conversation.Info.Get(tx); ok {
-		if info.PageOf != owner { // The probability is 1 in 2^52.
-			return entity.Errorf(entity.Conflict, "%s cannot have a page: its number is already in use", owner)
-		}
+	info := conversation.Info.Edit(tx)
+	switch {
+	case info.PageOf == owner:
 		return nil
+	case !conversation.Info.Has(tx):
+		info.Type, info.Signatures, info.JoinRule = pb.Conversation_PAGE, true, pb.JoinRule_INVITED
+		info.Permissions = &pb.Permissions{Send: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Pin: pb.Role_OWNER}
+	case info.Type == pb.Conversation_PAGE && info.PageOf == "" && info.Members == 0: // An erased person had the same id.
+		info.DissolvedAt, info.Large, info.ProtectedBy, info.Begins = 0, false, nil, tx.Head().Seq+1
+	default: // The probability is 1 in 2^52.
+		return entity.Errorf(entity.Conflict, "%s cannot have a page: its number is already in use", owner)
 	}
-	conversation.Info.Put(tx, &pb.Conversation{
-		Type: pb.Conversation_PAGE, PageOf: owner, CreatedAt: tx.Now().UnixMilli(), Signatures: true,
-		Permissions: &pb.Permissions{Send: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Pin: pb.Role_OWNER},
-		JoinRule:    pb.JoinRule_INVITED,
-	})
+	info.PageOf, info.CreatedAt = owner, tx.Now().UnixMilli()
+	conversation.Info.Put(tx, info)
 	_, err := conversation.Enter(tx, &pb.PageOpened{UserId: owner}, pb.Role_OWNER, owner)
 	return err
 }

@@ -15,6 +15,7 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(look),
 	entity.Query(card),
+	entity.Query(standing),
 	entity.Query(acquainted),
 }}
 
@@ -50,6 +51,13 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	}
 	who := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
 	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
+}
+
+func standing(v *entity.View, _ *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
+	account, _ := user.Accounts.Get(v)
+	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, v.Caller()), Suspended: account.GetSuspendedFor() != "", Minor: user.Minor(v)}
+	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEND_MESSAGE).Allowed
+	return resp, nil
 }
 
 // look names the other person as Privacy.Explain does.

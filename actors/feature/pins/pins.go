@@ -123,6 +123,6 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	pins.DeleteRange(tx, pb.PinnedMessageKey{Seq: gone.From}, pb.PinnedMessageKey{Seq: gone.Through + 1})
+	pins.DeleteRange(tx, pb.PinnedMessageKey{Seq: conversation.FirstDeleted(tx, gone)}, pb.PinnedMessageKey{Seq: gone.Through + 1})
 	return nil
 }

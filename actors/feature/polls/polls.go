@@ -251,14 +251,21 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	drop(tx, gone.From, gone.Through)
+	drop(tx, conversation.FirstDeleted(tx, gone), gone.Through)
 	return nil
 }
 
-// drop deletes all rows of the polls in a range. It must read each poll, because some have
-// timers.
+// maxCancelled bounds the polls whose timers are cancelled with a range of messages. The timers of
+// the others find nothing to do.
+const maxCancelled = 100
+
+// drop deletes all rows of the polls in a range.
 func drop(tx *entity.Tx, from, through uint64) {
+	n := 0
 	for key, poll := range polls.ScanRange(tx, pb.PollKey{Seq: from}, pb.PollKey{Seq: through + 1}) {
+		if n++; n > maxCancelled {
+			break
+		}
 		if poll.ClosesAt != 0 {
 			tx.CancelTold(timer(key.Seq), &pb.PollTimeOutRequest{})
 		}

@@ -49,26 +49,43 @@ func drop(tx *entity.Tx, req *pb.DropNameRequest) (*pb.DropNameResponse, error) 
 	if err := validateName(req.Username); err != nil {
 		return nil, err
 	}
+	return &pb.DropNameResponse{}, release(tx, &pb.UnnamedRequest{Username: req.Username})
+}
+
+func replace(tx *entity.Tx, req *pb.ReplaceNameRequest) (*pb.ReplaceNameResponse, error) {
+	return &pb.ReplaceNameResponse{}, release(tx, &pb.UnnamedRequest{Username: req.Username, Replaced: true})
+}
+
+func release(tx *entity.Tx, told *pb.UnnamedRequest) error {
 	owner := owners.Edit(tx)
 	if owner.UserId != tx.Caller().User || owner.Until != 0 {
-		return nil, entity.Errorf(entity.NotFound, "the username %s is not yours", req.Username)
+		return entity.Errorf(entity.NotFound, "the username %s is not yours", told.Username)
 	}
 	owner.Until = tx.Now().Add(heldFor).UnixMilli()
 	owners.Put(tx, owner)
-	tx.Tell(tx.Caller().Ref(), &pb.UnnamedRequest{Username: req.Username})
-	return &pb.DropNameResponse{}, nil
+	tx.Tell(tx.Caller().Ref(), told)
+	return nil
 }
 
-// find answers any user: usernames are public within a tenant.
+// find answers any user: usernames are public within a tenant, except those of minors.
 func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error) {
 	if err := validateName(req.Username); err != nil {
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
-	if !ok || owner.Until != 0 {
+	if !ok || owner.Until != 0 || sheltered(v, owner.UserId) {
 		return nil, entity.Errorf(entity.NotFound, "nobody has the username %s", req.Username)
 	}
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil
+}
+
+// sheltered reports whether somebody is a minor, and the caller an adult whom they do not know.
+func sheltered(v *entity.View, userID string) bool {
+	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
+		return false
+	}
+	they := user.Standing(v, userID)
+	return they.GetMinor() && !they.Knows && !user.Standing(v, v.Caller().User).GetMinor()
 }
 
 // named runs on the user who has claimed a username. The user's previous username is given up.
@@ -82,7 +99,7 @@ func named(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
 		return &pb.NamedResponse{}, nil
 	}
 	if old != "" && !strings.EqualFold(old, req.Username) {
-		tx.Tell(entity.Name(tx.Self().Tenant, old), &pb.DropNameRequest{Username: old})
+		tx.Tell(entity.Name(tx.Self().Tenant, old), &pb.ReplaceNameRequest{Username: old})
 		gaveUp(tx, old)
 	}
 	p.Username = req.Username
@@ -97,6 +114,9 @@ func unnamed(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error)
 	p := user.Profiles.Edit(tx)
 	if !strings.EqualFold(p.Username, req.Username) {
 		return &pb.UnnamedResponse{}, nil
+	}
+	if req.Replaced { // They have returned to it meanwhile, and it is still held for them.
+		tx.Tell(entity.Name(tx.Self().Tenant, p.Username), &pb.ClaimNameRequest{Username: p.Username})
 	}
 	gaveUp(tx, p.Username)
 	p.Username = ""

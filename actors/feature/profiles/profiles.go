@@ -24,6 +24,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Kind(pb.Kind_NAME, names),
 	entity.Command(claim),
 	entity.Command(drop),
+	entity.Command(replace),
 	entity.Query(find),
 	entity.Command(named),
 	entity.Command(unnamed),
@@ -94,5 +95,5 @@ func validate(policy *entity.Policy, p *pb.Profile) error {
 	case strings.ContainsAny(p.FirstName+p.LastName, markSymbols):
 		return entity.Errorf(entity.Invalid, "names must not contain check marks or warning signs, because they look like marks of the server")
 	}
-	return user.ValidateNames(policy, p.FirstName, p.LastName)
+	return user.ValidateOwnNames(policy, p.FirstName, p.LastName)
 }

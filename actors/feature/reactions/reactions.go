@@ -3,6 +3,7 @@ package reactions
 
 import (
 	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -93,11 +94,26 @@ func validate(p *entity.Policy, emoji []string) error {
 			return entity.Errorf(entity.Invalid, "an emoji has from 1 to %d bytes", maxEmojiBytes)
 		case hasSpace(e):
 			return entity.Errorf(entity.Invalid, "an emoji must not contain spaces or control characters")
+		case !anyText.Of(p) && spells(e):
+			return entity.Errorf(entity.Invalid, "a reaction is an emoji, without letters or digits")
 		case slices.Contains(emoji[:i], e):
 			return entity.Errorf(entity.Invalid, "each emoji can be given only once")
 		}
 	}
 	return nil
+}
+
+var anyText = entity.NewSwitch("reactions_of_any_text", false, entity.Setting[bool]{
+	In:    map[string]bool{"easemob": true, "dev": true, "bench": true},
+	About: "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
+
+// spells reports whether a reaction has letters or digits, other than the few that are emoji.
+func spells(s string) bool {
+	const keycap = "\u20e3"
+	if s = strings.ReplaceAll(s, "\ufe0f", ""); s == "ℹ" || len(s) > 0 && s[1:] == keycap {
+		return false
+	}
+	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) })
 }
 
 func hasSpace(s string) bool {
@@ -263,8 +279,9 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	reactions.DeleteRange(tx, pb.ReactionKey{Seq: gone.From}, pb.ReactionKey{Seq: gone.Through + 1})
-	counts.DeleteRange(tx, pb.ReactionCountsKey{Seq: gone.From}, pb.ReactionCountsKey{Seq: gone.Through + 1})
+	from := conversation.FirstDeleted(tx, gone)
+	reactions.DeleteRange(tx, pb.ReactionKey{Seq: from}, pb.ReactionKey{Seq: gone.Through + 1})
+	counts.DeleteRange(tx, pb.ReactionCountsKey{Seq: from}, pb.ReactionCountsKey{Seq: gone.Through + 1})
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // mentions lists the members whom each message mentions.
@@ -63,11 +64,11 @@ func mentionsExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// mentioned returns the current members whom a message mentions, without its author. They are
-// in the order of the text, each once.
+// mentioned returns the current members whom a message mentions, without its author and those who
+// have blocked them. They are in the order of the text, each once. A forwarded text mentions nobody.
 func mentioned(tx *entity.Tx, sent *pb.MessageSent, author string) (all []*pb.Member) {
 	for _, part := range sent.GetContent().GetText().GetEntities() {
-		if part.Type != mentionType || part.Value == author {
+		if part.Type != mentionType || part.Value == author || sent.Forwarded != nil {
 			continue
 		}
 		m, ok := conversation.Member(tx, part.Value)
@@ -75,7 +76,7 @@ func mentioned(tx *entity.Tx, sent *pb.MessageSent, author string) (all []*pb.Me
 			all = append(all, m)
 		}
 	}
-	return all
+	return user.WithoutBlockers(tx, all)
 }
 
 // setMentions replaces the list of members whom a message mentions.

@@ -4,6 +4,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // readers reads the marker of each member. It also reads the messages that follow the
@@ -38,20 +39,32 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 		readByPeer(v, me, other, message, resp)
 		return resp, nil
 	}
-	wrote := authorsAfter(v, message)
+	readInGroup(v, me, message, resp)
+	return resp, nil
+}
+
+// readInGroup treats whoever has blocked the author like somebody who has read receipts off.
+func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.ReadersResponse) {
+	var reached []*pb.Member
+	read := authorsAfter(v, message)
 	for key := range conversation.Present.Scan(v, nil) {
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
 		row := marker(v, m.Number)
-		switch {
-		// People who joined later were not sent the message.
-		case m.Number == me.Number || private(row) || m.JoinedOrdinal >= message.Ordinal():
-		case row.GetOrdinal() >= message.Ordinal() || wrote[m.UserId]:
+		if m.Number == me.Number || private(row) || m.JoinedOrdinal >= message.Ordinal() { // People who joined later were not sent the message.
+			continue
+		}
+		read[m.UserId] = read[m.UserId] || row.GetOrdinal() >= message.Ordinal()
+		if read[m.UserId] || row.GetDelivered() >= message.Seq {
+			reached = append(reached, m)
+		}
+	}
+	for _, m := range user.WithoutBlockers(v, reached) {
+		if read[m.UserId] {
 			resp.Read = append(resp.Read, m.UserId)
-		case row.GetDelivered() >= message.Seq:
+		} else {
 			resp.Delivered = append(resp.Delivered, m.UserId)
 		}
 	}
-	return resp, nil
 }
 
 // readByPeer adds the other person in a direct conversation, in agreement with showPeer.

@@ -1,6 +1,7 @@
 package receipts
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/conversation"
@@ -14,20 +15,31 @@ func glance(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.GlanceResponse{Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
-	switch head := v.Head(); {
-	case head.Message == 0 || !(entity.Reach{Intervals: m.Readable}).Allows(head.Message):
-	case head.Message == head.Seq:
-		resp.At = head.At
-	default:
-		if message := v.Event(head.Message); message != nil {
-			resp.At = v.Happened(message).UnixMilli()
-		}
-	}
+	resp := &pb.GlanceResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
 		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadTo(v, m))
 	}
 	return resp, nil
+}
+
+// lastAt returns the time of the last message that a member may read, or 0.
+func lastAt(v *entity.View, m *pb.Member) int64 {
+	head, reach := v.Head(), entity.Reach{Intervals: m.Readable}
+	switch {
+	case head.Message == 0:
+		return 0
+	case !reach.Allows(head.Message):
+	case head.Message == head.Seq:
+		return head.At
+	default:
+		if message := v.Event(head.Message); message != nil {
+			return v.Happened(message).UnixMilli()
+		}
+	}
+	if message := lastMessage(v, reach); message != nil {
+		return v.Happened(message).UnixMilli()
+	}
+	return 0
 }
 
 // changed reports whether something changed for a member in the commits after since and up to
@@ -64,8 +76,10 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	reach := v.Reach(v.Caller())
-	now := &pb.DialogState{Last: lastMessage(v, reach), Head: lastOf(v, m)}
+	now := &pb.DialogState{Head: lastOf(v, m)}
+	if last := lastMessage(v, v.Reach(v.Caller())); last != nil {
+		now.Last = last.Wire()
+	}
 	if m.Role != pb.Role_ROLE_UNSPECIFIED {
 		read := conversation.ReadTo(v, m)
 		now.Unread, now.Mentions = conversation.Unread(v, m, read)
@@ -74,6 +88,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	}
 	resp := &pb.StateResponse{State: now, Info: info(v, m)}
 	if req.Until != 0 {
+		resp.At = lastAt(v, m)
 		missed(v, m, req, resp)
 	}
 	return resp, nil
@@ -108,13 +123,13 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 const lastTries = 100
 
 // lastMessage returns the last message that a reader may see, or nil.
-func lastMessage(v *entity.View, reach entity.Reach) (last *pb.Event) {
+func lastMessage(v *entity.View, reach entity.Reach) (last *entity.Event) {
 	tries := lastTries
 	for _, in := range slices.Backward(reach.Intervals) {
-		v.MessagesBefore(reach.Last(v.Head().Seq)+1, func(e *entity.Event) bool {
+		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			tries--
 			if seen := v.Visible(e, reach); e.Seq >= in.From && seen != nil {
-				last = seen.Wire()
+				last = seen
 			}
 			return last == nil && tries > 0 && e.Seq > in.From
 		})

@@ -172,7 +172,7 @@ func dropsName(tx *entity.Tx, req *pb.DropNameRequest) error {
 	return err
 }
 
-// mayRename protects a username that leads to a password.
+// mayRename protects a username that leads to a password: without it the owner cannot sign in.
 func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse, error) {
 	earlier := req.Drops != "" && !strings.EqualFold(req.Drops, user.Profiles.Edit(v).Username)
 	switch {
@@ -181,7 +181,7 @@ func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse,
 	case req.Drops != "" && !canSignIn(v, false):
 		return nil, errLastWay()
 	}
-	return &pb.MayRenameResponse{}, requireTrusted(v)
+	return &pb.MayRenameResponse{}, requireConfirmed(v)
 }
 
 func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {

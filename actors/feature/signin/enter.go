@@ -2,6 +2,7 @@ package signin
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"kith/actors/entity"
@@ -15,7 +16,8 @@ var dormantAfter = entity.NewSpan("number_trusted_for", 30*day, entity.Setting[t
 // usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.
 const usedFor = time.Hour
 
-// maxUsed bounds the proofs of a trusted device in that time, and of all others together.
+// maxUsed bounds the proofs of a trusted device in that time, and of all others together with one
+// credential. So whoever has stolen one does not keep the owner from using the others.
 const maxUsed = 30
 
 var used = entity.TableBy[pb.UsedProofKey]()
@@ -115,7 +117,7 @@ func owns(v entity.Viewer, p *pb.Proved) bool {
 
 // spend uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
 func spend(tx *entity.Tx, p *pb.Proved) error {
-	lately, device := 0, ""
+	lately, device := 0, fmt.Sprintf("%x", tx.Seal("proofs", p.Credential.Name)[:8])
 	if familiar(tx) || tx.Caller().Key() != "" {
 		device = tx.Caller().Device
 	}

@@ -35,6 +35,8 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.After(signedOut),
 	entity.Before(deletes),
 	entity.Before(signsOut),
+	entity.Before(trusted[*pb.ExportRequest]),
+	entity.Before(trusted[*pb.SetIdleRequest]),
 
 	entity.Query(list),
 	entity.Command(keep),

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -71,7 +73,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:
 		entry.Doubts, device.ApprovedBy = []pb.SecurityEntry_Doubt{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
-	case own.SignedIn:
+	case own.SignedIn || req.First.NewSimCard || hasElder(tx, tx.Now().UnixMilli()):
 		entry.Doubts = doubts(tx, req)
 	}
 	user.Log(tx, entry)
@@ -183,7 +185,31 @@ func setConfirmed(tx *entity.Tx) {
 // are, so that a stranger with two devices cannot end the warning about each of them with the other.
 func judges(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := known.Get(v, thisDevice(v))
-	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !waits(v, mine)
+	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !waits(v, mine) && vouched(v, mine)
+}
+
+// vouched reports whether the owner has accepted a device or the one that has linked it, or has no older
+// one on which they could.
+func vouched(v entity.Viewer, device *pb.KnownDevice) bool {
+	if device.GetUnusual() == nil {
+		return true
+	}
+	if device.ApprovedBy != "" {
+		if by, ok := known.Get(v, pb.KnownDeviceKey{Device: device.ApprovedBy}); ok && by.Unusual == nil {
+			return true
+		}
+	}
+	return !hasElder(v, device.AddedAt)
+}
+
+// hasElder reports whether another device is signed in that came before a time, or with a token of the app.
+func hasElder(v entity.Viewer, at int64) bool {
+	for key := range user.Devices.Scan(v, nil) {
+		if d, _ := known.Get(v, pb.KnownDeviceKey(key)); key.Device != v.Caller().Device && d.GetAddedAt() < at {
+			return true
+		}
+	}
+	return false
 }
 
 func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDeviceResponse, error) {
@@ -224,6 +250,8 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 }
 
 func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
+
+func trusted[Req proto.Message](tx *entity.Tx, _ Req) error { return requireTrusted(tx) }
 
 // signsOut keeps a device that waits from keeping the owner out until its wait is over.
 func signsOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {

@@ -85,7 +85,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 		return &pb.SetAutoDeleteResponse{}, nil // Nothing changes, so there is no event.
 	case ok && tx.Head().Message < last.from:
 		keepings.Delete(tx, last.key()) // The section contains no messages.
-	case len(stretches.Of(tx)) >= maxStretches:
+	case len(stretches.Of(tx)) >= maxStretches && req.Seconds != 0: // It can always be turned off.
 		return nil, entity.Errorf(entity.TooLarge, "the time was changed too often; try again when older messages have been deleted")
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})

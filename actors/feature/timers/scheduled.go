@@ -6,6 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // A scheduled message is a row until its time. Then it is sent like any other message: only
@@ -137,6 +138,9 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+	if user.Standing(tx, tx.Caller().User).GetSuspended() {
+		return &pb.SendScheduledResponse{}, nil
+	}
 	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 	if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
 		send.Reply = row.Reply

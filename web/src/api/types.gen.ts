@@ -235,7 +235,7 @@ export interface Methods {
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
   /**
    * Invite adds people to the conversation, or sends them an invitation: each of them decides who
-   * may add them. The caller needs the role in the permission `invite`.
+   * may add them, and whoever has left is only invited. The caller needs the role in the permission `invite`.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /** InviteAll invites the members of another conversation. */
@@ -247,16 +247,19 @@ export interface Methods {
    * and can see the conversation with Get before.
    */
   'Groups.Invitations': [InvitationsRequest, InvitationsResponse];
-  /** Decline ends an invitation. Nobody is told. */
+  /**
+   * Decline ends an invitation. Nobody is told, and those who sent it cannot repeat it before it
+   * would have ended.
+   */
   'Groups.Decline': [DeclineInvitationRequest, DeclineInvitationResponse];
   /**
-   * Leave ends the caller's membership. It is refused for the owner while there are other
-   * members: they must first make one of them the owner.
+   * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
+   * place, or else a member. A channel needs such an admin.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
    * Remove removes a member and bans them. Only admins may do this; only the owner can remove
-   * an admin.
+   * an admin. It also ends an invitation.
    */
   'Groups.Remove': [RemoveRequest, RemoveResponse];
   /**

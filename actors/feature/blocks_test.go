@@ -1,0 +1,131 @@
+package feature_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func (s *server) block(c, other entity.Caller) {
+	s.t.Helper()
+	do[*pb.BlockResponse](s, c, "Privacy.Block", &pb.BlockRequest{UserId: other.User})
+}
+
+func (s *server) dialogs(c entity.Caller) []*pb.DialogItem {
+	s.t.Helper()
+	return do[*pb.ListDialogsResponse](s, c, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs
+}
+
+func TestWhoHasBlockedCanStillRevokeAndProtect(t *testing.T) {
+	s := newServer(t)
+	alice, bob := s.signUp("alice"), s.signUp("bob")
+	ab := s.openDirect(alice, bob)
+	seq := s.send(alice, ab, "tulips")
+	s.block(alice, bob)
+	_, token, _ := s.syncs(bob, "", &pb.SyncRequest{})
+	do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
+	do[*pb.SetProtectedResponse](s, alice, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: ab, On: true})
+	got, _, _ := s.syncs(bob, token, &pb.SyncRequest{})
+	if events := got[0].Events; s.rowsWith("tulips") != 0 || len(events) != 2 || events[0].By != "alice" || events[1].By != "alice" {
+		t.Errorf("bob gets %v, want two events by alice, as without a block", events)
+	}
+}
+
+func TestDevicesLearnWhatIsDeletedBehindABlock(t *testing.T) {
+	s := newServer(t)
+	alice, bob := s.signUp("alice"), s.signUp("bob")
+	ab := s.openDirect(alice, bob)
+	before := s.send(bob, ab, "tulips")
+	s.block(alice, bob)
+	for _, seq := range []uint64{s.send(bob, ab, "unheard"), before} {
+		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
+		if got, _, _ := s.syncs(alice, token, &pb.SyncRequest{}); (len(got) == 1 && got[0].Reset_) != (seq == before) {
+			t.Errorf("after message %d was revoked alice gets %v, want a reset only for message %d", seq, got, before)
+		}
+	}
+}
+
+func TestInAGroupABlockedPersonNeitherMentionsNorSeesWhoReads(t *testing.T) {
+	s := newServer(t)
+	team, all := s.joined(3)
+	s.block(all[1], all[0])
+	text := say("@@")
+	for i, who := range all[1:] {
+		text.GetText().Entities = append(text.GetText().Entities, &pb.TextEntity{Type: "mention", Offset: uint32(i), Length: 1, Value: who.User})
+	}
+	seq := do[*pb.SendResponse](s, all[0], "Messages.Send", &pb.SendRequest{ConversationId: team, Content: text}).Seq
+	for want, who := range all[1:] {
+		if got := s.dialogs(who)[0].State.Mentions; int(got) != want {
+			t.Errorf("%s has %d mentions, want %d", who.User, got, want)
+		}
+		do[*pb.MarkReadResponse](s, who, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: team, Seq: seq})
+	}
+	if got := do[*pb.ReadersResponse](s, all[0], "Receipts.Readers", &pb.ReadersRequest{ConversationId: team, Seq: seq}); !slices.Equal(got.Read, []string{all[2].User}) {
+		t.Errorf("readers = %v, want only %s", got, all[2].User)
+	}
+}
+
+func TestJoiningAGroupOpensNoDeclinedConversation(t *testing.T) {
+	s := newServer(t)
+	alice, eve := s.signUp("alice"), s.signUp("eve")
+	team := s.openGroup(alice)
+	ae := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
+	do[*pb.DeclineDirectResponse](s, alice, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: ae})
+	s.enter(eve, team)
+	do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "alice", ConversationId: team})
+	if got := s.dialogs(alice); len(got) != 1 {
+		t.Errorf("alice has %v, want only the group", got)
+	}
+}
+
+func TestWhoHasBlockedKeepsWhatTheyHadWhenTheOtherClears(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	seq := do[*pb.CreatePollResponse](s, alice, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "where?", Options: []string{"here"}}).Seq
+	do[*pb.ReactResponse](s, bob, "Reactions.React", &pb.ReactRequest{ConversationId: ab, Seq: seq, Emoji: []string{"🔪"}})
+	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
+	do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
+	polls := do[*pb.ListPollsResponse](s, alice, "Polls.List", &pb.ListPollsRequest{ConversationId: ab, Seqs: []uint64{seq}}).Polls
+	reacted := do[*pb.ListReactionsResponse](s, alice, "Reactions.List", &pb.ListReactionsRequest{ConversationId: ab, Seqs: []uint64{seq}}).Messages
+	if len(polls) != 1 || len(reacted) != 1 {
+		t.Errorf("alice has %q with %d polls and %d reactions, want 1 and 1", s.texts(alice, ab), len(polls), len(reacted))
+	}
+}
+
+func TestWhatABlockedPersonWritesDoesNotChangeTheDialog(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	dialog := func() *pb.DialogItem {
+		return do[*pb.ListDialogsResponse](s, alice, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0]
+	}
+	s.after(time.Hour)
+	s.send(bob, ab, "hello")
+	want := dialog()
+	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
+	for range 100 {
+		s.send(bob, ab, "hello?")
+	}
+	do[*pb.UnblockResponse](s, alice, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
+	do[*pb.ReactResponse](s, alice, "Reactions.React", &pb.ReactRequest{ConversationId: ab, Seq: 2, Emoji: []string{"👍"}})
+	if got := dialog(); got.At != want.At || got.State.Last.GetSeq() != want.State.Last.Seq {
+		t.Errorf("the dialog has message %d at %d, want %d at %d", got.State.Last.GetSeq(), got.At, want.State.Last.Seq, want.At)
+	}
+}
+
+func TestWhoIsSuspendedSendsNoScheduledMessages(t *testing.T) {
+	s := newServer(t)
+	alice, bob := s.signUp("alice"), s.signUp("bob")
+	ab := s.openDirect(alice, bob)
+	do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: ab, Content: say("spam"), At: s.Now().Add(time.Hour).UnixMilli()})
+	do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
+	s.after(2 * time.Hour)
+	if got := s.texts(alice, ab); len(got) != 0 {
+		t.Errorf("alice has %q, want nothing", got)
+	}
+}

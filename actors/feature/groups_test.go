@@ -1,0 +1,109 @@
+package feature_test
+
+import (
+	"fmt"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// club creates a group that only invited people can join.
+func (s *server) club(c entity.Caller, invited ...string) uint64 {
+	s.t.Helper()
+	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "club", UserIds: invited}).ConversationId
+}
+
+func (s *server) invite(c entity.Caller, group uint64, users ...string) *pb.InviteResponse {
+	s.t.Helper()
+	return do[*pb.InviteResponse](s, c, "Groups.Invite", &pb.InviteRequest{ConversationId: group, UserIds: users})
+}
+
+func (s *server) invitations(c entity.Caller) int {
+	s.t.Helper()
+	return len(do[*pb.InvitationsResponse](s, c, "Groups.Invitations", &pb.InvitationsRequest{}).Invitations)
+}
+
+func TestNobodyIsKeptInAGroup(t *testing.T) {
+	s := newServer(t)
+	alice, eve := s.signUp("alice"), s.signUp("eve")
+	s.openDirect(alice, eve)
+	trap := s.club(eve, "alice")
+	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: trap, UserId: "alice", Role: pb.Role_OWNER})
+	do[*pb.LeaveResponse](s, alice, "Groups.Leave", &pb.LeaveRequest{ConversationId: trap})
+	again := s.invite(eve, trap, "alice")
+	if got := do[*pb.GetGroupResponse](s, eve, "Groups.Get", &pb.GetGroupRequest{ConversationId: trap}); got.Role != pb.Role_OWNER || got.Members != 1 || len(again.Invited) != 1 {
+		t.Errorf("eve has %v after %v, want to be the owner, alone, with alice invited", got, again)
+	}
+}
+
+func TestADeclinedInvitationReturnsOnlyFromSomebodyElse(t *testing.T) {
+	s := newServer(t)
+	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")
+	club := s.club(eve, "alice", "bob")
+	s.enter(bob, club)
+	do[*pb.DeclineInvitationResponse](s, alice, "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: club})
+	for want, by := range []entity.Caller{eve, bob} {
+		if s.invite(by, club, "alice"); s.invitations(alice) != want {
+			t.Errorf("after one by %s alice has %d invitations, want %d", by.User, s.invitations(alice), want)
+		}
+	}
+	s.enter(alice, club)
+}
+
+func TestOneStrangerCannotFillSomebodysInvitations(t *testing.T) {
+	s := newServer(t)
+	alice, eve := s.signUp("alice"), s.signUp("eve")
+	for range 100 {
+		s.club(eve, "alice")
+	}
+	before := s.invitations(alice)
+	if s.club(s.signUp("bob"), "alice"); s.invitations(alice) != before+1 {
+		t.Errorf("alice has %d invitations from eve, and none from bob", before)
+	}
+}
+
+func TestAnAdminTakesAnInvitationBack(t *testing.T) {
+	s := newServer(t)
+	alice, eve := s.signUp("alice"), s.signUp("eve")
+	club := s.club(alice, "eve")
+	do[*pb.RemoveResponse](s, alice, "Groups.Remove", &pb.RemoveRequest{ConversationId: club, UserId: "eve"})
+	if _, refused := s.try(eve, "Groups.Join", &pb.JoinRequest{ConversationId: club}); refused == nil || s.invitations(eve) != 0 {
+		t.Error("eve is still invited")
+	}
+}
+
+func TestAsManyPeopleAsAllowedCanBeInvited(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	team := s.openGroup(alice)
+	for page := range 10 {
+		var ids []string
+		for i := range 100 {
+			ids = append(ids, s.signUp(fmt.Sprint("guest", page*100+i)).User)
+		}
+		if _, refused := s.try(alice, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: ids}); refused != nil {
+			t.Fatalf("with %d open invitations, 100 more get %v, want room for 1,000", page*100, refused)
+		}
+	}
+}
+
+func TestTheNameOfAGroupHasNoNullCharacter(t *testing.T) {
+	if _, refused := newServer(t).try(caller(1, "alice"), "Groups.Create", &pb.CreateGroupRequest{Name: "\x00"}); refused == nil {
+		t.Error("the group was created, want a refusal")
+	}
+}
+
+func TestABlockedPersonCannotEndTheInvitationOfAnother(t *testing.T) {
+	s := newServer(t)
+	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")
+	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team", UserIds: []string{"bob", "eve"}}).ConversationId
+	s.enter(eve, team)
+	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "eve"})
+	do[*pb.InviteResponse](s, eve, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{"bob"}})
+	do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
+	has := do[*pb.InvitationsResponse](s, bob, "Groups.Invitations", &pb.InvitationsRequest{})
+	if _, refused := s.try(bob, "Groups.Join", &pb.JoinRequest{ConversationId: team}); refused != nil {
+		t.Errorf("bob has %v and gets %v, want to join", has, refused)
+	}
+}
