@@ -17,8 +17,8 @@ const mention = "mention"
 // types of content that the calling feature has declared and now sends itself.
 func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	p := v.Policy()
-	if size := c.SizeVT(); size > maxContentBytes.Of(p) {
-		return entity.Errorf(entity.TooLarge, "a message has at most %d bytes, this one has %d", maxContentBytes.Of(p), size)
+	if err := validateSize(p, "message", c); err != nil {
+		return err
 	}
 	switch t := c.GetType().(type) {
 	case nil:
@@ -95,11 +95,22 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 
 // ValidateDraft checks a draft, which has the limits of a message.
 func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) error {
-	if size := (&pb.Text{Text: text, Entities: entities}).SizeVT(); size > maxContentBytes.Of(v) {
-		return entity.Errorf(entity.TooLarge, "a draft has at most %d bytes, this one has %d", maxContentBytes.Of(v), size)
-	}
 	units := UTF16Units(text)
-	return firstError(validateLength(v.Policy(), "draft", text, units), validateEntities(v, entities, units, nil))
+	return firstError(validateLength(v.Policy(), "draft", text, units), validateEntities(v, entities, units, nil),
+		validateSize(v.Policy(), "draft", &pb.Text{Text: text, Entities: entities}))
+}
+
+// validateSize also bounds the size as JSON, because a dialog with its last messages has to fit into a
+// frame. Otherwise one message would stop the sync of everybody who receives it.
+func validateSize(p *entity.Policy, noun string, m entity.Message) error {
+	size, most := m.SizeVT(), maxContentBytes.Of(p)
+	switch escaped := most + most/2; {
+	case size > most:
+		return entity.Errorf(entity.TooLarge, "a %s has at most %d bytes, this one has %d", noun, most, size)
+	case size*entity.MaxEscape > escaped && entity.Weight(m) > escaped:
+		return entity.Errorf(entity.TooLarge, "this %s has too many control characters or quotation marks; send data as base64", noun)
+	}
+	return nil
 }
 
 func validateLength(p *entity.Policy, noun, text string, units int) error {

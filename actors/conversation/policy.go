@@ -22,8 +22,7 @@ var (
 		About: "bounds the entities of a text, such as links and bold parts. 100: as in Telegram."})
 	maxMentions = entity.NewCount("max_mentions", 50, entity.Setting[int]{Unit: "entities", Least: 0, Most: 1000,
 		About: "bounds the mentions in a text. 50: as in Telegram, which notifies nobody if there are more."})
-	// Most is 32 KiB because as JSON that is less than the 64 KiB of a frame, unless most of
-	// the text is control characters.
+	// Most is 32 KiB because as JSON that is less than the 64 KiB of a frame.
 	maxContentBytes = entity.NewCount("max_content_bytes", 24<<10, entity.Setting[int]{Unit: "bytes", Least: 1 << 10, Most: 32 << 10,
 		About: "bounds a message of any type, as protobuf. 24 KiB: enough for the longest text with 100 entities, and its JSON " +
 			"is less than 64 KiB, the most that a client may send."})

@@ -18,8 +18,7 @@ func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, as
 		return err
 	}
 	if side == pb.Side_CLOSED {
-		key, them := enroll(tx, info, other) // Their number says nothing about their side.
-		Members.Put(tx, key, them)
+		enrollClosed(tx, info, other) // Their number says nothing about their side.
 	} else if err := seat(tx, info, other, pb.Role_MEMBER, 1); err != nil {
 		return err
 	}
@@ -34,6 +33,13 @@ func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, as
 		tellSide(tx, info, other, me, side, false)
 	}
 	return nil
+}
+
+// enrollClosed adds somebody who hears nothing of the conversation. Their erasure still has to find it.
+func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
+	key, m := enroll(tx, info, user)
+	Members.Put(tx, key, m)
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogTurnedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true})
 }
 
 // SideOf returns the side of a current or former member of a direct conversation.
@@ -138,8 +144,8 @@ func Readmit(tx *entity.Tx, users ...string) {
 		return
 	}
 	for _, user := range users {
-		if key, m := enroll(tx, info, user); !Members.Has(tx, key) {
-			Members.Put(tx, key, m)
+		if !Members.Has(tx, memberKey(tx, user)) {
+			enrollClosed(tx, info, user)
 		}
 	}
 	Info.Put(tx, info)

@@ -1,14 +1,47 @@
 package entity
 
 import (
+	"bytes"
 	"iter"
 	"strconv"
+
+	"kith/actors/pb"
 )
 
-// MaxPageBytes is the maximum size of a page, encoded as protobuf. Encoded as JSON, such a
-// page stays below 256 KiB, the maximum size of a frame, no matter how much of it is
-// escaped. Only many control characters would need more.
+// MaxPageBytes is the maximum Weight of a page. Encoded as JSON, such a page stays below 256 KiB,
+// the maximum size of a frame.
 const MaxPageBytes = 96 << 10
+
+// Weight returns the size of a message as protobuf, plus what JSON needs to escape these bytes. That
+// also counts most tags and lengths, which makes up for the names of the fields.
+func Weight(m Message) int {
+	if e, ok := m.(*pb.Event); ok { // It is encoded already.
+		return e.SizeVT() + escapes(e.Body)
+	}
+	encoded, err := m.MarshalVT()
+	if err != nil {
+		panic(fault{err})
+	}
+	return len(encoded) + escapes(encoded)
+}
+
+// MaxEscape is the largest Weight of a byte.
+const MaxEscape = len(`\u0000`)
+
+func escapes(encoded []byte) (more int) {
+	for _, b := range encoded {
+		switch {
+		case b == '\n' || b == '"' || b == '\\':
+			more++
+		case b < ' ':
+			more += MaxEscape - 1
+		}
+	}
+	for _, separator := range []string{"\u2028", "\u2029"} {
+		more += (MaxEscape - len(separator)) * bytes.Count(encoded, []byte(separator))
+	}
+	return more
+}
 
 // Paging reads the cursor and the limit of a request for a page of a list. It returns the
 // number after which the page begins (0: at the beginning) and the largest number of items.

@@ -129,3 +129,17 @@ func TestWhoIsSuspendedSendsNoScheduledMessages(t *testing.T) {
 		t.Errorf("alice has %q, want nothing", got)
 	}
 }
+
+func TestWhoHasBlockedLearnsThatMessagesHaveExpired(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	do[*pb.SetAutoDeleteResponse](s, alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: 600})
+	s.send(bob, ab, "tulips")
+	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
+	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
+	s.after(time.Hour)
+	if got := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: token}); len(got.Dialogs) == 0 {
+		t.Errorf("the sync is empty while the history is %q, want the expiry or a reset", s.texts(alice, ab))
+	}
+}

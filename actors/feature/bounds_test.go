@@ -289,3 +289,30 @@ func TestADraftIsNoLargerThanAMessage(t *testing.T) {
 		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}
 }
+
+func TestTheSmallestPolicyErasesMessagesWithMentions(t *testing.T) {
+	s := newServer(t)
+	s.limit("step_reads", 2000)
+	team, all := s.joined(41)
+	content := say("tulips")
+	for _, m := range all[1:] {
+		content.GetText().Entities = append(content.GetText().Entities, &pb.TextEntity{Type: "mention", Length: 1, Value: m.User})
+	}
+	for range 50 {
+		do[*pb.SendResponse](s, all[0], "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content})
+	}
+	s.deleteAccount(all[0])
+	if n := s.rowsWith("tulips"); n != 0 {
+		t.Errorf("the text is in %d rows, want 0", n)
+	}
+}
+
+func TestAnExceptionCanBeEndedAfterTheLimitWasLowered(t *testing.T) {
+	s := newServer(t)
+	alice := s.signUp("alice")
+	for i := range 5 {
+		do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+	}
+	s.limit("max_privacy_exceptions", 2)
+	do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"friend0"}})
+}

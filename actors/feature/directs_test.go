@@ -111,3 +111,15 @@ func heardBy(c entity.Caller, e *entity.Event) []*entity.Event {
 	own.Audience = &entity.Audience{Users: []uint64{c.Number}}
 	return []*entity.Event{&own}
 }
+
+func TestWhoIsCreatedAfterSomebodyWroteToThemHasTheDialog(t *testing.T) {
+	s := newServer(t)
+	s.limit("create_users", false)
+	alice := s.signUp("alice")
+	s.try(alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
+	bob := s.signUp("bob")
+	s.send(alice, do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId, "welcome")
+	if got := do[*pb.SyncResponse](s, bob, "Dialogs.Sync", &pb.SyncRequest{}).Dialogs; len(got) != 1 {
+		t.Errorf("bob has %d dialogs, want 1", len(got))
+	}
+}

@@ -139,7 +139,8 @@
 //   - A conversation can have 100,000 members: process them in pages, with Continue. The log
 //     of a large conversation does not contain joins. Subscribers of a channel must not see
 //     each other: check conversation.HidesMembers.
-//   - Return lists in pages, with entity.Paging and entity.TakePage (see privacy/blocks.go).
+//   - Return lists in pages, with entity.Paging and entity.TakePage (see privacy/blocks.go). If
+//     their items contain messages, measure them with entity.Weight.
 //   - When a person is erased, the kernel deletes rows as their tables say. If more must happen, add a
 //     hook: After(AccountErased) runs on the person, Before(ForgetPersonRequest) on each conversation.
 //   - The eraser follows the person's own rows to all places that know them. If you store something

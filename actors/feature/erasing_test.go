@@ -171,3 +171,17 @@ func TestThePostsOfAChannelGoWithItsLastAdmin(t *testing.T) {
 		t.Errorf("the text is in %d rows, want 0", n)
 	}
 }
+
+func TestAConversationThatSomebodyNeverHeardOfForgetsThem(t *testing.T) {
+	s := newServer(t)
+	alice := s.signUp("alice")
+	do[*pb.SetPrivacyResponse](s, alice, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
+	id := do[*pb.OpenDirectResponse](s, s.signUp("eve"), "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
+	const members = 0x10
+	key := rowKey(entity.Conversation(1, id), members, pb.MemberKey{User: alice.Number}.AppendTo(nil))
+	_, before, _ := s.Rows().Get(key)
+	s.deleteAccount(alice)
+	if _, after, _ := s.Rows().Get(key); !before || after {
+		t.Errorf("the member's row exists: before %v, afterwards %v; want only before", before, after)
+	}
+}

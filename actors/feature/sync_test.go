@@ -224,3 +224,32 @@ func TestASyncSaysWhereADialogIsInTheList(t *testing.T) {
 		s.send(alice, team, "hello")
 	}
 }
+
+// A hiccup is a disk on which the rows of one entity cannot be read for a moment.
+type hiccup struct {
+	entity.Reader
+	of entity.Ref
+}
+
+func (h hiccup) Get(key []byte) ([]byte, bool, error) {
+	if entity.RefOfKey(key) == h.of {
+		return nil, false, entity.Errorf(entity.Damaged, "a block cannot be read")
+	}
+	return h.Reader.Get(key)
+}
+
+func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
+	s.send(bob, ab, "hello")
+	policy, _ := entity.Profile("dev")
+	call, _ := s.reg.NewCall(s.reg.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
+	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Turn{Now: s.Now(), Policy: &policy, Incarnation: 1})
+	first, _ := out.Reply.(*pb.SyncResponse)
+	next := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: first.GetToken()})
+	if len(first.GetDialogs())+len(next.Dialogs) == 0 {
+		t.Error("neither sync has the dialog, want its message, a reset or an error")
+	}
+}

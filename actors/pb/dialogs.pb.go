@@ -1602,7 +1602,8 @@ type DialogTurnedRequest struct {
 	Peer           string                 `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
 	UserId         string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Side           Side                   `protobuf:"varint,5,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
-	Gone           bool                   `protobuf:"varint,6,opt,name=gone,proto3" json:"gone,omitempty"` // The dialog is removed.
+	Gone           bool                   `protobuf:"varint,6,opt,name=gone,proto3" json:"gone,omitempty"`       // The dialog is removed.
+	Unaware        bool                   `protobuf:"varint,7,opt,name=unaware,proto3" json:"unaware,omitempty"` // There is no dialog, but the conversation has a row about the user.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1675,6 +1676,13 @@ func (x *DialogTurnedRequest) GetSide() Side {
 func (x *DialogTurnedRequest) GetGone() bool {
 	if x != nil {
 		return x.Gone
+	}
+	return false
+}
+
+func (x *DialogTurnedRequest) GetUnaware() bool {
+	if x != nil {
+		return x.Unaware
 	}
 	return false
 }
@@ -2485,14 +2493,15 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x14\n" +
-	"\x12DialogLeftResponse\"\xb6\x01\n" +
+	"\x12DialogLeftResponse\"\xd0\x01\n" +
 	"\x13DialogTurnedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x12\n" +
 	"\x04peer\x18\x03 \x01(\tR\x04peer\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12!\n" +
 	"\x04side\x18\x05 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
-	"\x04gone\x18\x06 \x01(\bR\x04gone\"\x16\n" +
+	"\x04gone\x18\x06 \x01(\bR\x04gone\x12\x18\n" +
+	"\aunaware\x18\a \x01(\bR\aunaware\"\x16\n" +
 	"\x14DialogTurnedResponse\"O\n" +
 	"\x10DialogHidRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +

@@ -556,6 +556,7 @@ func (m *DialogTurnedRequest) CloneVT() *DialogTurnedRequest {
 	r.UserId = m.UserId
 	r.Side = m.Side
 	r.Gone = m.Gone
+	r.Unaware = m.Unaware
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2279,6 +2280,16 @@ func (m *DialogTurnedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Unaware {
+		i--
+		if m.Unaware {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Gone {
 		i--
 		if m.Gone {
@@ -3503,6 +3514,9 @@ func (m *DialogTurnedRequest) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Side))
 	}
 	if m.Gone {
+		n += 2
+	}
+	if m.Unaware {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -7170,6 +7184,26 @@ func (m *DialogTurnedRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Gone = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Unaware", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Unaware = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

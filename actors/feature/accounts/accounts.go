@@ -59,7 +59,8 @@ var (
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: atOnce})
 	idKept = entity.NewSpan("account_id_kept", 30*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
-		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped, and nobody is taken for them."})
+		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
+			"Whoever gets the id afterwards is still among the contacts and chats of others, so raise it if your app may use an id again."})
 )
 
 func atOnce(p *entity.Policy, delay time.Duration) error {

@@ -10,8 +10,9 @@ const (
 	// messagesAtOnce is the number of events that one Step looks at for messages of an erased person.
 	// Even the smallest policy allows it.
 	messagesAtOnce = 1000
-	// revokedAtOnce is the number of messages that one Step deletes. Each takes up to ten rows.
-	revokedAtOnce = 50
+	// revokedAtOnce is the number of messages that one Step deletes. Each takes up to ten rows, and one
+	// for each mention.
+	revokedAtOnce = 20
 )
 
 // forget runs on each conversation that may know an erased person. The hooks of other features have

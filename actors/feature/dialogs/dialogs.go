@@ -97,6 +97,8 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	old, known := user.Dialogs.Get(tx, key)
 	switch fresh := !known || old.Left; {
+	case req.Unaware:
+		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 	case old.GetTurn() >= req.Turn: // The row is already newer.
 	case req.Gone:
 		remove(tx, req.ConversationId, &pb.Dialog{Turn: req.Turn})

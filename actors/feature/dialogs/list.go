@@ -64,7 +64,7 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listed, from curso
 		if fits {
 			now := stateOf(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
 			l.item.State, l.item.Info = now.State, now.Info
-			bytes -= l.item.SizeVT()
+			bytes -= entity.Weight(l.item)
 			fits = bytes >= 0 || len(resp.Dialogs) == 0
 		}
 		if !fits {
@@ -162,10 +162,12 @@ func count(t *pb.UnreadTotals, seen *pb.GlanceResponse, s *pb.DialogSettings, no
 func stateOf(v *entity.View, req *pb.StateRequest) *pb.StateResponse {
 	resp, err := entity.Ask[*pb.StateResponse](v, req)
 	if err != nil {
-		return &pb.StateResponse{}
+		return &pb.StateResponse{Reset_: req.Since != 0 && damaged(err)} // The device must not believe that it has everything.
 	}
 	return resp
 }
+
+func damaged(err error) bool { return err != nil && entity.Public(err).Code == entity.Damaged }
 
 // A cursor is the end of a page: the part, and the last dialog in it. If id is 0, the next
 // page begins at the start of the part.

@@ -77,7 +77,7 @@ func (s *syncing) page(resp *pb.SyncResponse, limit int) {
 		}
 		looked--
 		if synced := s.dialog(key.Conversation, d); synced != nil {
-			if bytes += synced.SizeVT(); bytes > s.room.bytes && len(resp.Dialogs) > 0 {
+			if bytes += entity.Weight(synced); bytes > s.room.bytes && len(resp.Dialogs) > 0 {
 				resp.More = true
 				return
 			}
@@ -125,7 +125,7 @@ func (s *syncing) changed(id uint64) bool {
 		return false
 	}
 	seen, err := entity.Ask[*pb.GlanceResponse](s.View, &pb.GlanceRequest{ConversationId: id, Since: s.since, Until: s.until})
-	return err == nil && seen.Changed
+	return seen.GetChanged() || damaged(err)
 }
 
 // A token describes what a device has received: all changes in the commits up to since.

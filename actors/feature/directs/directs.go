@@ -142,6 +142,9 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 	if user.IsErased(v) {
 		return nil, deleted()
 	}
+	if !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
+		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
+	}
 	who := user.Other{Caller: v.Caller()}
 	side, asks := approached(v, who)
 	if asks && user.SharesGroup(v, req.UserId, req.ConversationId) {

@@ -165,7 +165,7 @@ func (p *page) add(e *entity.Event) bool {
 		return true
 	}
 	wire := seen.Wire()
-	if p.bytes -= wire.SizeVT(); p.bytes < 0 && len(p.events) > 0 {
+	if p.bytes -= entity.Weight(wire); p.bytes < 0 && len(p.events) > 0 {
 		p.more = true
 		return false
 	}

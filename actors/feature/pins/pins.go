@@ -106,7 +106,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 		if conversation.SeesMembers(v, me) {
 			item.By = conversation.Name(v, rows[seq].By)
 		}
-		if bytes += item.SizeVT(); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
+		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
 			resp.More = true
 			break
 		}

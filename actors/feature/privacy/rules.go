@@ -73,7 +73,7 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 		}
 		changed = changed || change
 	}
-	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most {
+	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most && req.Rule != pb.ExceptPrivacyRequest_RULE_UNSPECIFIED {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted from one rule; choose another audience instead", most)
 	}
 	if changed {

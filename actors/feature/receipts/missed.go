@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// missedBytes is the largest size of the missed events of one conversation, measured as
-// protobuf: a page contains several conversations and must fit into a frame.
+// missedBytes is the largest entity.Weight of the missed events of one conversation:
+// a page contains several conversations and must fit into a frame.
 const missedBytes = 32 << 10
 
 // missed adds the events that a device has missed. The device has received all commits up to
@@ -106,7 +106,7 @@ func (c *catch) add(e *entity.Event) bool {
 		return true
 	}
 	wire := seen.Wire()
-	if c.bytes -= wire.SizeVT(); c.bytes < 0 && len(c.events) > 0 {
+	if c.bytes -= entity.Weight(wire); c.bytes < 0 && len(c.events) > 0 {
 		c.more, c.done = true, true
 		return false
 	}

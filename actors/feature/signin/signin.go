@@ -78,7 +78,7 @@ func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, e
 	}
 	resp, bytes := &pb.SecurityLogResponse{}, 0
 	for key, e := range user.SecurityLog.ScanBefore(v, before) {
-		if bytes += e.SizeVT(); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
+		if bytes += entity.Weight(e); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}

@@ -115,7 +115,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
 	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
 		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At}
-		if bytes += item.SizeVT(); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
+		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
 		}

@@ -1,0 +1,46 @@
+package feature_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"kith/actors/pb"
+	"kith/gateway/wire"
+)
+
+// A page has at least one item, and that has the last message twice, each time with its quote.
+func TestNoMessageMakesASyncTooLargeForAFrame(t *testing.T) {
+	for _, filler := range []string{"\x01", `"`, "\u2028"} {
+		s, alice, eve := newServer(t), caller(1, "alice"), caller(1, "eve")
+		req := &pb.SendRequest{ConversationId: s.openDirect(alice, eve)}
+		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		for n := 24_500; req.Reply == nil; n -= 250 { // The longest one that is accepted.
+			req.Content = custom("x", strings.Repeat(filler, n))
+			if sent, refused := s.try(eve, "Messages.Send", req); refused == nil {
+				req.Reply = &pb.Reply{Seq: sent.(*pb.SendResponse).Seq}
+			}
+		}
+		do[*pb.SendResponse](s, eve, "Messages.Send", req)
+		page, err := wire.AppendJSON(nil, do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: token}))
+		if err != nil || len(page) > 160<<10 {
+			t.Errorf("with %q a page has %d KiB (%v), want room for a draft and people, too", filler, len(page)>>10, err)
+		}
+	}
+}
+
+func TestAPageFitsIntoAFrameAsJSON(t *testing.T) {
+	marked := say(strings.Repeat(`"`, 700))
+	marked.GetText().Entities = slices.Repeat([]*pb.TextEntity{{Type: "b", Offset: 100, Length: 100}}, 100)
+	for name, content := range map[string]*pb.Content{"control characters": say(strings.Repeat("\x01", 4096)), "entities": marked} {
+		s, alice := newServer(t), caller(1, "alice")
+		team := s.openGroup(alice)
+		for range 60 {
+			s.try(alice, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content})
+		}
+		page, err := wire.AppendJSON(nil, do[*pb.HistoryResponse](s, alice, "Messages.History", &pb.HistoryRequest{ConversationId: team, Limit: 60}))
+		if err != nil || len(page) > 256<<10 {
+			t.Errorf("with %s a page has %d KiB (%v), want at most 256", name, len(page)>>10, err)
+		}
+	}
+}
