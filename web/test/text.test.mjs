@@ -43,3 +43,43 @@ story('a text of 20,000 characters arrives whole', async (world) => {
   await bob.log.getByText('w3999').waitFor();
   assert.deepEqual(await bob.reads(/w\d+/g), words);
 });
+
+story('thousands of emoji in a message do not freeze the page', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, `${'❤'.repeat(4095)}!`);
+  await bob.says(talk, 'still there?');
+  await ann.sees('still there?');
+});
+
+story('a link says where it leads, and a quote that it is a part', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const text = 'https://bank.example/login';
+  await bob.says(talk, '', { content: { text: { text, entities: [{ type: 'link', length: text.length, value: 'https://evil.example/' }] } } });
+  const seq = await ann.says(talk, 'I never said I hate it, did I?');
+  await bob.says(talk, 'see?', { reply: { seq, quote_offset: 13, quote_length: 9 } });
+  await ann.sees('see?');
+  assert.deepEqual(await ann.reads(/\(evil\.example\)|…I hate it…/g), ['(evil.example)', '…I hate it…']);
+});
+
+story('a picture cannot make the browser ask for any other address', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/v1/export' });
+  await bob.says(await world.direct(ann, bob), '', { content: { image: { media: { ref: '/art/../v1/export' }, caption: 'look' } } });
+  await ann.opens('Bob');
+  await ann.sees('look');
+  assert.equal(await ann.page.locator('img').count(), 0);
+});
+
+story('a pile of accents covers nothing around its message', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, `Z${'\u030d\u0489\u0352'.repeat(300)} a${'\u0301'.repeat(300)}`);
+  const words = ann.log.getByText(/^Z/);
+  const { x, y, width, height } = await words.locator('..').boundingBox();
+  const around = async () => [
+    await ann.page.screenshot({ clip: { x, y: y - 110, width, height: 100 } }),
+    await ann.page.screenshot({ clip: { x: x + width + 50, y, width: 100, height } }),
+  ];
+  const before = await around();
+  await words.evaluate((w) => { w.style.visibility = 'hidden'; });
+  assert.deepEqual((await around()).map((picture, i) => picture.equals(before[i])), [true, true]);
+});

@@ -63,6 +63,14 @@ export class World {
     return (await one.call('Directs.Open', { user_id: other.id })).conversation_id; // This accepts the request.
   }
 
+  /** chat is how many stories begin: Ann has her chat with Bob open. He has no browser. */
+  async chat() {
+    const [ann, bob] = [await this.person('Ann'), await this.reader('Bob')];
+    const talk = await this.direct(ann, bob);
+    await ann.opens('Bob');
+    return { ann, bob, talk };
+  }
+
   /** group makes a group. The first person is its owner. */
   async group(name, owner, ...members) {
     const { conversation_id } = await owner.call('Groups.Create', { request_id: `group ${++groups}`, name, join_rule: 'OPEN' });

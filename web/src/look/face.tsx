@@ -20,6 +20,9 @@ function initials(name: string): string {
   return (first(words[0]) + (words.length > 1 ? first(words.at(-1)) : '')).toUpperCase() || '#';
 }
 
+/** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so nothing else is loaded. */
+export const isArt = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
+
 interface Shape { id: string | number; name: string; picture?: string; size?: number; square?: boolean; here?: boolean }
 
 /** Face is a picture without words: the name is beside it. */
@@ -27,7 +30,7 @@ export function Face({ id, name, picture, size, square, here }: Shape) {
   const missing = useSignal(''); // A picture that could not be loaded, for example without a network.
   return (
     <span class={`face${square ? ' group' : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
-      {picture?.startsWith('/') && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}
+      {picture && isArt(picture) && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}
     </span>
   );
 }

@@ -8,7 +8,7 @@ import { again, drop, pending, type Sending } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { Views } from '../groups/views.tsx';
-import { hue } from '../look/face.tsx';
+import { hue, isArt } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Mark } from '../look/mark.tsx';
 import { openMenu } from '../look/menu.tsx';
@@ -57,7 +57,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
 /** pictureOf returns the address of a picture that comes with the page. There are no others yet. */
 function pictureOf(message: Message['body']): string | undefined {
   const ref = message.content?.image?.media?.ref;
-  return ref?.startsWith('/art/') ? ref : undefined;
+  return isArt(ref) ? ref : undefined;
 }
 
 /** Content shows what a message says, by its type. */
@@ -74,7 +74,7 @@ function Quote({ conversation, message }: { conversation: number; message: Messa
   const by = message.replied_by ?? original?.by;
   const body = message.replied ?? original?.body;
   const words = body?.content?.text?.text;
-  const part = words && message.quote_length ? words.slice(message.quote_offset ?? 0, (message.quote_offset ?? 0) + message.quote_length) : undefined;
+  const part = words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
   const who = by ? (by === me.value ? t.you_ : nameOf(person(by))) : body && !body.revoked && !hasPosts(dialog(conversation)) && t.deletedAccount;
   return (
     <a class="quote" tabIndex={-1} href={toChat(conversation, seq)}>
@@ -84,6 +84,9 @@ function Quote({ conversation, message }: { conversation: number; message: Messa
     </a>
   );
 }
+
+/** excerpt is a part of a text, which shows where something is left out. */
+const excerpt = (text: string, from: number, length: number) => `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
 
 /** Unsent is a message that the server does not have yet, or does not want. */
 export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {

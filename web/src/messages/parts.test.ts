@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { TextEntity } from '../api/types.gen.ts';
-import { partsOf, type Part } from './parts.ts';
+import { hostOf, names, partsOf, type Part } from './parts.ts';
 
 /** drawn writes parts as tags, to see what is in what. */
 function drawn(text: string, entities: TextEntity[] = []): string {
@@ -25,6 +25,10 @@ describe('marked parts', () => {
     expect(drawn('see https://a.b', [{ type: 'bold', length: 15 }])).toBe('<bold>see <link>https://a.b</></>');
     expect(drawn('see https://a.b', [{ type: 'code', length: 15 }])).toBe('<code>see https://a.b</>');
   });
+  it('do not multiply if half of them cross the ends of the others', () => {
+    const crossing = Array.from({ length: 100 }, (_, i) => ({ type: 'bold', offset: i, length: i < 50 ? 200 - 2 * i : 200 }));
+    expect(drawn('x'.repeat(300), crossing).split('<bold>').length).toBeLessThan(1000);
+  });
   it('mark nothing beyond the text', () => expect(drawn('abc', [{ type: 'bold', offset: 1, length: 9 }, { type: 'bold', offset: 1 }])).toBe('abc'));
 });
 
@@ -34,5 +38,11 @@ describe('a link', () => {
     expect(links('看https://a.b/c，很好')).toEqual(['https://a.b/c']);
   });
   it('keeps brackets of its own', () => expect(links('https://a.b/Kith_(word)')).toEqual(['https://a.b/Kith_(word)']));
+  it('ends before any number of brackets', () => expect(links(`https://a.b/(c${')'.repeat(500_000)}`)).toEqual(['https://a.b/(c)']));
+  it('names its host only if nobody can take it for another', () => {
+    const plain = ['https://a.b', 'HTTP://A.b:81/c', 'https://a.b?c'];
+    expect([...plain, 'https://bank.example@a.b/', 'https://b\u0430nk.example'].filter((url) => names(url, hostOf(url)!))).toEqual(plain);
+    expect(['javascript://a.b/%0aalert(1)', 'https://['].map(hostOf)).toEqual([undefined, undefined]);
+  });
   it('is no address of a person and no other scheme', () => expect(links('ann@www.a.b javascript:alert(1) xhttps://a.b https://...')).toEqual([]));
 });

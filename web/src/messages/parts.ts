@@ -12,20 +12,30 @@ export function partsOf({ text = '', entities = [] }: Text): Part[] {
   return nest([...marks, ...links].sort(order), text.length);
 }
 
+/** hostOf is where a link leads. Links that would run as code have none. */
+export const hostOf = (url: string) => (/^https?:\/\//i.test(url) && URL.canParse(url) ? new URL(url).host : undefined);
+
+/** names says whether a text is an address at a host, letter for letter. */
+export const names = (text: string, host: string) => text.toLowerCase().replace(/^https?:\/\//, '').split(/[/?#]/)[0] === host;
+
 const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Part => ({ from: offset, to: offset + length, type, value, parts: [] });
 const order = (a: Part, b: Part) => a.from - b.from || b.to - a.to;
 
+/** Parts that lie deeper mark nothing: a hundred that cross each other would be cut into thousands. */
+const deepest = 8;
+
 /** nest takes from a row of parts those that begin before an end. */
-function nest(row: Part[], end: number): Part[] {
+function nest(row: Part[], end: number, depth = 0): Part[] {
   const out: Part[] = [];
   while (row[0] && row[0].from < end) {
     const part = row.shift()!;
+    if (depth === deepest) continue;
     const to = Math.min(part.to, end);
     if (part.to > end) {
       row.push({ ...part, from: end });
       row.sort(order);
     }
-    out.push({ ...part, to, parts: nest(row, to) });
+    out.push({ ...part, to, parts: nest(row, to, depth + 1) });
   }
   return out;
 }
@@ -42,9 +52,10 @@ function linksIn(text: string): Part[] {
 
 /** withoutEnd leaves out what ends the sentence and not the address: also a bracket that was opened before it. */
 function withoutEnd(url: string): string {
+  let unopened = url.split(')').length - url.split('(').length;
   for (;;) {
     const last = url.at(-1)!;
-    const closes = last === ')' && url.split(')').length > url.split('(').length;
+    const closes = last === ')' && unopened-- > 0;
     if (!closes && !/[.,;:!?'…\]}»”]/.test(last)) return url;
     url = url.slice(0, -1);
   }

@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '../api/types.gen.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { me } from '../store/state.ts';
-import { partsOf, type Part } from './parts.ts';
+import { hostOf, names, partsOf, type Part } from './parts.ts';
 
 export function Words({ said }: { said: Said }) {
   const text = said.text ?? '';
@@ -30,13 +30,17 @@ function mark({ type, value }: Part, text: string, inner: ComponentChildren): Co
     case 'underline': return <u>{inner}</u>;
     case 'strike': return <s>{inner}</s>;
     case 'code': case 'pre': return <code>{inner}</code>;
-    case 'link': return isWeb(value ?? text) ? <a href={value ?? text} tabIndex={-1} target="_blank" rel="noopener noreferrer">{inner}</a> : inner;
+    case 'link': return link(value ?? text, text, inner);
     default: return inner;
   }
 }
 
-/** isWeb refuses links that would run as code. */
-const isWeb = (url: string) => /^https?:\/\//i.test(url);
+/** link adds where it leads if its text does not say so. With `dir`, the text around it cannot make it read backwards. */
+function link(url: string, text: string, inner: ComponentChildren): ComponentChildren {
+  const host = hostOf(url);
+  if (!host) return inner;
+  return <><a href={url} dir="auto" tabIndex={-1} target="_blank" rel="noopener noreferrer">{inner}</a>{!names(text, host) && <> <span class="soft" dir="ltr">({host})</span></>}</>;
+}
 
-/** isEmoji says whether a text is nothing but up to three emoji, which are shown large. */
-const isEmoji = (text: string) => /^(\p{Extended_Pictographic}(\u200d|\ufe0f|\p{Emoji_Modifier}|\p{Extended_Pictographic})*\s*){1,3}$/u.test(text) && text.length < 30;
+/** isEmoji says whether a text is nothing but up to three emoji, which are shown large. The length comes first: on a long text the pattern takes minutes. */
+const isEmoji = (text: string) => text.length < 30 && /^(\p{Extended_Pictographic}(\u200d|\ufe0f|\p{Emoji_Modifier}|\p{Extended_Pictographic})*\s*){1,3}$/u.test(text);
