@@ -72,6 +72,26 @@ story('who reads old messages and writes sees what they wrote', async (world) =>
   await until(true, () => isInView(ann, 'All of this is news to me'));
 });
 
+for (const [count, where] of [[40, 'on the device'], [150, 'still on the server']]) {
+  story(`opening a chat reads only what is in view, with messages that are ${where}`, async (world) => {
+    const ann = await world.person('Ann');
+    const bob = await world.reader('Bob');
+    const talk = await world.direct(ann, bob);
+    await ann.row('Bob').waitFor();
+    if (count > 100) await ann.leaves();
+    for (let i = 1; i <= count; i++) await bob.says(talk, `m-${i}`);
+    if (count > 100) await ann.comes();
+    await ann.row(`m-${count}`).waitFor();
+    await ann.opens('Bob');
+    await until(true, () => isInView(ann, 'm-1'));
+    const read = async () => count - ((await ann.call('Dialogs.List')).dialogs[0].state.unread ?? 0);
+    await until(true, async () => await read() > 0);
+    assert.ok(await read() < 20, `${await read()} messages are read`);
+    await goToNewest(ann);
+    await until(count, read);
+  });
+}
+
 const goToNewest = (person) => person.page.getByRole('button', { name: /new message|To the newest message/ }).click();
 
 /** isInView says whether a text is on the screen, and not only in the page. */

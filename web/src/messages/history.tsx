@@ -97,6 +97,7 @@ class View {
   private drawn = false; // The first picture is on the screen.
   private atEnd = true;
   private target?: number;
+  private jumps = 0; // How many wait for their messages.
   private written = 0;
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
   private noted = { top: -1, sizes: '' }; // How things were when the anchor was chosen.
@@ -184,8 +185,11 @@ class View {
     this.atEnd = this.below() < 40 && this.atNow();
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
     this.noted = { top: this.box!.scrollTop, sizes: this.sizes() };
-    if (last) seen(this.conversation, last);
+    if (last && !this.passing()) seen(this.conversation, last);
   }
+
+  /** passing says that the view is on its way to a message. What it shows until then is not read. */
+  private passing = () => this.jumps > 0 || this.shown().some((m) => m.seq === this.target);
 
   private sizes = () => `${this.box!.scrollHeight} ${this.box!.clientHeight}`;
   private below = () => this.box!.scrollHeight - this.box!.scrollTop - this.box!.clientHeight;
@@ -230,8 +234,10 @@ class View {
   /** jump goes to a message, wherever it is; if it is gone, to the next one. */
   async jump(seq: number) {
     if (!messagesOf(this.log()).some((m) => m.seq === seq)) {
+      this.jumps++;
       const part = await around(this.conversation, { around: seq }).catch(() => undefined);
-      if (!part?.rows.length) return;
+      this.jumps--;
+      if (!part?.rows.length) return this.settle();
       this.enter(part);
     }
     const rows = messagesOf(this.log());
