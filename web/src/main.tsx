@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import './look/kith.css';
 import './accounts/own.ts';
 import { ended, open } from './api/link.ts';
-import { session, takeLink } from './api/session.ts';
+import { displaces, keep, session, takeLink } from './api/session.ts';
 import { keys } from './keys.ts';
 import { Chats } from './dialogs/list.tsx';
 import { PersonFace } from './look/face.tsx';
@@ -20,7 +20,7 @@ import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';
 import './profiles/copy.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
-import { route, toPerson, toSettings } from './route.ts';
+import { readRoute, route, toPerson, toSettings } from './route.ts';
 import { dialogs, me, nameOf, person, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
 import { language, number, preferred, speak, t } from './text/index.ts';
@@ -72,9 +72,19 @@ function Chat() {
   return <Conversation key={at.at === 'chat' && at.conversation} dialog={dialog} seq={at.at === 'chat' ? at.seq : undefined} />;
 }
 
+/** followLink says whether a link in the address has signed somebody in. Anybody can send one, so it displaces nobody without asking. */
+function followLink(back?: string): boolean {
+  const next = takeLink(back);
+  if (!next) return false;
+  if (!displaces(next)) return Boolean(keep(next.token));
+  readRoute();
+  void import('./profiles/switch.ts').then((m) => m.askToSwitch(next));
+  return false;
+}
+
 async function begin() {
-  takeLink();
   await speak(preferred());
+  followLink();
   const who = session();
   beginPresence();
   if (who) await start(who);
@@ -85,7 +95,7 @@ hearHolding();
 addEventListener('keydown', keys);
 addEventListener('hashchange', (event) => {
   closeMenu();
-  if (takeLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
+  if (followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
 });
 void begin();
 if (import.meta.env.PROD && 'serviceWorker' in navigator) void import('./offline.ts');

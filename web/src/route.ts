@@ -12,12 +12,15 @@ const read = (): Route => {
   const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
   if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details' };
-  if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
+  try {
+    if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
+  } catch { /* A broken address is like an unknown one. */ }
   return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
 };
 
 export const route = signal(read());
-addEventListener('hashchange', () => { route.value = read(); });
+export const readRoute = () => { route.value = read(); };
+addEventListener('hashchange', readRoute);
 
 export const toChat = (conversation: number, further?: number | 'details') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;

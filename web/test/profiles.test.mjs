@@ -44,12 +44,35 @@ story('who is signed out from another device signs in again, and is where they w
   const { pathname, hash } = new URL(ann.page.url());
   await ann.call('Devices.SignOut', { device_id: 'browser' });
   await ann.page.getByRole('heading', { name: 'This device was signed out' }).waitFor();
+  await until([], () => ann.page.evaluate(() => indexedDB.databases())); // Somebody else may have the device.
   await new Promise((resolve) => setTimeout(resolve, 1100)); // Tokens say to the second when they were issued, and those of that second are dead.
   await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());
   await ann.page.keyboard.press('Enter');
   await ann.page.getByRole('region', { name: 'Bob' }).waitFor();
   const now = new URL(ann.page.url());
   assert.deepEqual([now.pathname, now.hash], [pathname, hash]);
+});
+
+story('the sign-in link of somebody else asks first', async (world) => {
+  const { ann, bob } = await world.chat();
+  const link = `${ann.link.url}/#token=${bob.token}`;
+  const answer = (name) => ann.page.getByRole('dialog', { name: 'Sign in with this link?' }).getByRole('button', { name }).click();
+  const is = (name) => ann.page.getByRole('link', { name: `${name}, your profile` }).waitFor();
+  await ann.page.goto(link);
+  await answer('Cancel');
+  await ann.page.getByRole('region', { name: 'Bob' }).waitFor();
+  ann.page = await ann.context.newPage();
+  await ann.page.goto(link);
+  await is('Ann');
+  await answer('Switch account');
+  await is('Bob');
+});
+
+story('a broken address leads to the chats', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.page.goto(`${ann.link.url}/#/people/%E0`);
+  await ann.page.reload();
+  await ann.chats.waitFor();
 });
 
 story('the keys do what their list says', async (world) => {

@@ -5,13 +5,18 @@ const place = 'kith-token';
 
 export interface Session { token: string; user: string; tenant: string; device: string }
 
-/** takeLink moves the token of a sign-in link from the address to the tab, so that it is in no history. It says whether there was one. */
-export function takeLink(back = ''): boolean {
+/** takeLink takes the token of a sign-in link out of the address, so that it is in no history, and returns whose it is. */
+export function takeLink(back = ''): Session | undefined {
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
-  if (!token) return false;
-  keep(token);
+  if (!token) return undefined;
   history.replaceState(null, '', location.pathname + back);
-  return true;
+  return within(token);
+}
+
+/** displaces says whether a session would take the place of another one, and not only renew it. */
+export function displaces(next: Session): boolean {
+  const now = session();
+  return Boolean(now && (now.user !== next.user || now.tenant !== next.tenant || now.device !== next.device));
 }
 
 /** session is who is signed in. Whether their token still counts is for the server to say: without a network they read what is kept. */
@@ -19,7 +24,7 @@ export const session = () => read(stored());
 
 /** keep signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
 export function keep(text: string): Session | undefined {
-  const next = read(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
+  const next = within(text);
   if (next) put(next.token);
   return next;
 }
@@ -55,6 +60,9 @@ function stored(): string {
     return memory;
   }
 }
+
+/** within reads the token at the end of a text. */
+const within = (text: string) => read(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
 
 interface Claims { sub?: string; tenant?: string; device?: string }
 

@@ -1,5 +1,5 @@
 // Where somebody signs in: on their first visit, and when the server has ended the connection
-// for good. Whatever is kept on the device stays, and the address still says where they were.
+// for good. The address still says where they were. What the device keeps stays, unless it was signed out.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -10,17 +10,21 @@ import { forget, keep, type Session } from '../api/session.ts';
 import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Sheets } from '../look/sheet.tsx';
+import { erase } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { deleted, restricted, whyHere } from './ended.ts';
-import { forgetAll } from './storage.tsx';
 
 const required = () => import('../people/required.tsx');
 
 export function Enter() {
   const why = whyHere(ended.value);
-  useEffect(() => { if (ended.value === signedOut) forget(); }, [ended.value]); // Somebody else may have the device now.
+  useEffect(() => {
+    if (ended.value !== signedOut) return;
+    forget(); // Somebody else may have the device now.
+    void erase();
+  }, [ended.value]);
   useEffect(() => void askWays(), []);
   if (ended.value === restricted) return <><main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /></main><Sheets /></>;
   if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
@@ -34,7 +38,6 @@ export function Enter() {
         {says && <p class="soft">{says}</p>}
         {link ? <Link /> : <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button>}
       </>}
-      {ended.value === signedOut && <button class="button plain" onClick={forgetAll}>{t.forgetHereToo}</button>}
       <Sheets />
     </main>
   );

@@ -29,7 +29,7 @@ export const signOut = () => confirm(t.signOutHere, losing(t.signOutHereSays), t
 });
 
 /** forgetAll deletes what is kept, and begins anew. */
-export const forgetAll = () => confirm(t.forgetHere, losing(t.forgetHereSays), t.forget, async () => {
+const forgetAll = () => confirm(t.forgetHere, losing(t.forgetHereSays), t.forget, async () => {
   hangUp();
   await erase();
   location.reload();
