@@ -63,3 +63,25 @@ story('a hidden chat is in no list and no search, and opens from the settings', 
   await ann.page.getByRole('dialog', { name: 'Hidden chats' }).getByRole('link', { name: 'Bob' }).click();
   await ann.sees('a surprise');
 });
+
+story('a chat says that its messages delete themselves', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const line = ann.page.getByText('New messages delete themselves after 7 days');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });
+  await line.waitFor();
+  await ann.page.reload();
+  await line.waitFor();
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await ann.page.getByText('delete themselves').waitFor({ state: 'detached' });
+});
+
+story('a pinned message that is gone is not shown above the chat either', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const line = ann.page.getByRole('link', { name: 'Pinned a secret' });
+  for (const deletes of [() => bob.call('Directs.Clear', { conversation_id: talk }), () => ann.chooses('Delete for me', 'a secret')]) {
+    await bob.call('Pins.Pin', { conversation_id: talk, seq: await bob.says(talk, 'a secret') });
+    await line.waitFor();
+    await deletes();
+    await line.waitFor({ state: 'detached' });
+  }
+});

@@ -11,6 +11,7 @@ import { Icon } from '../look/icons.tsx';
 import { Choice, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
+import { useAutoDelete } from '../messages/autodelete.ts';
 import { Portrait as Somebody } from '../profiles/person.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { Own } from '../people/followers.tsx';
@@ -100,15 +101,7 @@ const periods = [0, day, 7 * day, 30 * day, 365 * day];
 /** AutoDelete is for how long messages are kept. In a direct both may say so, elsewhere admins. */
 function AutoDelete({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const kept = useSignal<number | undefined>(undefined);
-  useEffect(() => {
-    const ask = () => call('Timers.AutoDelete', { conversation_id }).then((r) => { kept.value = r.seconds ?? 0; }, () => {});
-    void ask();
-    return hear((event) => {
-      if (event.type === 'Connected') void ask();
-      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) kept.value = event.body.seconds ?? 0;
-    });
-  }, [conversation_id]);
+  const kept = useAutoDelete(conversation_id);
   const now = kept.value;
   if (now === undefined) return null;
   const set = (seconds: number) => {

@@ -14,8 +14,9 @@ import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { whetherThere } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
-import { t } from '../text/index.ts';
+import { lasting, t } from '../text/index.ts';
 import { may } from './actions.tsx';
+import { useAutoDelete } from './autodelete.ts';
 import { chosenIn } from './chosen.ts';
 import { Choosing } from './choosing.tsx';
 import { Composer } from './composer.tsx';
@@ -27,6 +28,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const title = titleOf(d);
   const conversation = d.conversation_id!;
   const chosen = chosenIn(conversation);
+  const seconds = useAutoDelete(conversation).value;
   useThere(d);
   return (
     <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
@@ -40,6 +42,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       </header>
       <PinnedLine conversation={conversation} />
       {d.info?.protected && <p class="kept small soft"><Icon name="lock" small />{t.isProtected}</p>}
+      {seconds ? <p class="kept small soft"><Icon name="clock" small />{t.deletesAfter(lasting(seconds))}</p> : null}
       <History key={conversation} dialog={d} seq={seq} />
       <Typing dialog={d} />
       {d.side && <Lazy load={side} what="Side" props={{ dialog: d }} />}

@@ -3,7 +3,7 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { PinItem } from '../api/types.gen.ts';
-import { call } from '../api/link.ts';
+import { call, open } from '../api/link.ts';
 import type { Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
@@ -34,8 +34,8 @@ async function ask(conversation: number) {
 }
 
 hear((event) => {
-  const { conversation } = event;
-  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked'].includes(event.type)) void ask(conversation);
+  const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
+  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) void ask(conversation);
 });
 
 export const isPinned = (conversation: number, seq: number) => pins(conversation).value.some((p) => p.message?.seq === seq);
@@ -53,7 +53,7 @@ async function showAll(conversation: number) {
 
 /** PinnedLine shows the latest pinned message above the log, and leads to the others. */
 export function PinnedLine({ conversation }: { conversation: number }) {
-  useEffect(() => { void ask(conversation); }, [conversation]);
+  useEffect(() => { if (open.value) void ask(conversation); }, [conversation, open.value]);
   const [first, ...others] = pins(conversation).value;
   const message = first?.message as Message | undefined;
   if (!message) return null;

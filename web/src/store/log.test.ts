@@ -23,6 +23,12 @@ describe('what happens changes the log', () => {
     expect(words(edited, 8)).toBe('yes');
   });
 
+  test('a message that has expired is not quoted any more', () => {
+    const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: said(6).body, replied_by: 'ann' }));
+    const later = after(quoting, { type: 'MessagesExpired', seq: 20, at: 1, body: { from: 6, through: 6 } });
+    expect(find(later, 8)).toEqual(said(8, 'yes', { reply_to: 6 }));
+  });
+
   test('an edit keeps what the message answers', () => {
     const edited = after(after(log, said(8, 'yes', { reply_to: 6 })), { type: 'MessageEdited', seq: 20, at: 1, body: { seq: 8, message: { content: { text: { text: 'no' } } } } });
     expect(find(edited, 8)?.body).toMatchObject({ reply_to: 6, content: { text: { text: 'no' } } });

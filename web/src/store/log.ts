@@ -83,7 +83,9 @@ export function after(log: Log, event: Event): Log {
       return says(log, event.body.seq!, { revoked: true });
     case 'MessagesExpired': {
       const { from = 0, through = 0 } = event.body;
-      return { ...log, rows: log.rows.filter((r) => r.seq < from || r.seq > through) };
+      const gone = (seq = -1) => seq >= from && seq <= through;
+      const unquoted = (r: Row) => (isMessage(r) && gone(r.body.reply_to) ? { ...r, body: { ...r.body, replied: undefined, replied_by: undefined } } : r);
+      return { ...log, rows: log.rows.filter((r) => !gone(r.seq)).map(unquoted) };
     }
     default:
       return log;
