@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
 import { shared } from './world.mjs';
 import './talk.test.mjs';
+import './drafts.test.mjs';
 import './groups.test.mjs';
 import './history.test.mjs';
 import './text.test.mjs';

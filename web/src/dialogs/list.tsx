@@ -1,6 +1,6 @@
 // The list of chats: the pinned ones, then by their last message.
 
-import { computed, useComputed, useSignal } from '@preact/signals';
+import { useComputed, useSignal } from '@preact/signals';
 import { hasPosts, isMuted, type Dialog, type Place } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
@@ -112,7 +112,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
           {last && <time>{!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}{brief(last.at)}</time>}
         </span>
         <span>
-          <Say dialog={d} last={last} />
+          <Say dialog={d} last={last} here={here} />
           {mentions > 0 && <span class="badge" title={t.mentioned}>@</span>}
           {unread > 0 ? <span class={`badge${quiet ? ' quiet' : ''}`}>{number(unread)}<span class="sr"> {t.unreadWord}</span></span>
             : d.settings?.unread_mark ? <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>
@@ -136,20 +136,17 @@ export function Ticks({ read }: { read?: boolean }) {
   return <><Icon name={read ? 'read' : 'check'} small /><span class="sr">{read ? t.read : t.sent}</span></>;
 }
 
-/** While a chat is open, what was begun in it is where one writes. */
-const reading = computed(() => route.value.at === 'chat');
-
 /** Say is the second line: who is typing, what was begun, or what was said last. */
-function Say({ dialog: d, last }: { dialog: Dialog; last?: Message }) {
+function Say({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: boolean }) {
   const typing = typingIn(d.conversation_id!);
-  const draft = d.settings?.draft?.text;
+  const draft = !here && d.settings?.draft?.text; // In the open chat it is where one writes.
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
   const by = last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';
   return (
     <span class="say cut" dir="auto">
       {typing.length ? <span class="doing">{d.peer ? t.typing : t.areTyping(typing.map((id) => nameOf(person(id)).split(' ')[0]!))}</span>
-        : draft && !reading.value ? <><span class="unsent">{t.draft}</span> {draft}</>
-          : sending ? <>{t.you}: {gist({ content: sending.request.content })}</>
+        : draft ? <><span class="unsent">{t.draft}</span> {draft}</>
+          : sending ? <>{sending.refused ? <span class="unsent">{t.unsent}</span> : `${t.you}:`} {gist({ content: sending.request.content })}</>
             : last ? <>{by && <b>{by}: </b>}{gist(last.body)}</> : <span class="faint">{t.nothingSaid}</span>}
     </span>
   );

@@ -1,16 +1,18 @@
 // Where the person writes. What was begun stays: here, and as a draft on their other devices.
 
-import { batch, signal } from '@preact/signals';
+import { batch } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
+import { each } from '../store/each.ts';
 import { find, isMessage, lastSeq, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
-import { change, dialog, log, me, nameOf, person } from '../store/state.ts';
+import { log, me, nameOf, person } from '../store/state.ts';
 import { Icon } from '../look/icons.tsx';
 import { t } from '../text/index.ts';
 import { addMenu } from './add.ts';
+import { begin, draftIn, keepDraft, longest } from './drafts.ts';
 import { pickEmoji } from './emojis.ts';
 import { gist } from './gist.ts';
 import { inMessages, replace, trimmed, typed, type Written } from './marks.ts';
@@ -20,19 +22,33 @@ import { isPoll } from './polls.ts';
 
 interface Begun extends Written { answers?: Message; edits?: Message }
 
-/** begun is what the person writes, by conversation. */
-const begun = signal<ReadonlyMap<number, Begun>>(new Map());
-const begin = (conversation: number, what: Partial<Begun>) => {
-  begun.value = new Map(begun.value).set(conversation, { ...begunIn(conversation), ...what });
-};
+/** editing is a message that the person changes. Their draft waits behind it. */
+const editing = each<Begun | undefined>(undefined);
+
+/** distant is the message that they answer, if it is older than the newest part of the log. */
+const distant = each<Message | undefined>(undefined);
+
 function begunIn(conversation: number): Begun {
-  const { text = '', entities, reply_seq } = dialog(conversation)?.settings?.draft ?? {};
-  return begun.value.get(conversation) ?? { text, marks: entities, answers: reply_seq ? find(log(conversation).value, reply_seq) : undefined };
+  const { text = '', entities, reply_seq = 0 } = draftIn(conversation);
+  const to = find(log(conversation).value, reply_seq) ?? distant(conversation).value;
+  return editing(conversation).value ?? { text, marks: entities, answers: to?.seq === reply_seq && !to.body.revoked ? to : undefined };
 }
+
+function fill(conversation: number, { text, marks = [] }: Written) {
+  const edit = editing(conversation);
+  if (edit.value) edit.value = { ...edit.value, text, marks };
+  else begin(conversation, { text, entities: [...marks] });
+}
+
 const focus = () => document.getElementById('write')?.focus();
 
 /** answer makes what is written next an answer to a message. */
-export const answer = (conversation: number, message: Message) => { begin(conversation, { answers: message, edits: undefined }); focus(); };
+export function answer(conversation: number, message: Message) {
+  editing(conversation).value = undefined;
+  distant(conversation).value = find(log(conversation).value, message.seq) ? undefined : message;
+  begin(conversation, { reply_seq: message.seq });
+  focus();
+}
 
 /** editable says whether the person can change what a message says. */
 export const editable = ({ by, body }: Message) => by === me.value && Boolean(body.content?.text) && !body.forwarded && !isPoll(body);
@@ -40,12 +56,9 @@ export const editable = ({ by, body }: Message) => by === me.value && Boolean(bo
 /** edit puts what a message says back under the person's hands. */
 export function edit(conversation: number, message: Message) {
   const text = message.body.content?.text;
-  begin(conversation, { edits: message, answers: undefined, text: text?.text ?? '', marks: text?.entities });
+  editing(conversation).value = { edits: message, text: text?.text ?? '', marks: text?.entities };
   focus();
 }
-
-/** Longer texts are refused by the server; they are sent as several messages. */
-const longest = 4096;
 
 /** typingPace is how often the others hear that the person is writing. */
 const typingPace = 3000;
@@ -62,13 +75,13 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
     caret.current = undefined;
   }, [text, conversation]);
-  useEffect(() => () => keepDraft(conversation), [conversation]);
+  useLayoutEffect(() => () => keepDraft(conversation), [conversation]);
   useEffect(() => { if (comesByKey()) field.current!.focus({ preventScroll: true }); }, []);
 
   /** put changes the text for the person, whose caret is then behind the change. */
   const put = (next: Written & { caret: number }) => {
     caret.current = next.caret;
-    begin(conversation, { text: next.text, marks: next.marks });
+    fill(conversation, next);
   };
   const insert = (words: string) => {
     const { selectionStart: from, selectionEnd: to } = field.current!;
@@ -76,16 +89,19 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
   };
   const mentions = useMentions(d, written, put);
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
-    begin(conversation, typed(written, value, selectionStart));
+    fill(conversation, typed(written, value, selectionStart));
     if (!value || edits || Date.now() - told.current < typingPace) return;
     told.current = Date.now();
     call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // A signal may be lost.
   };
-  const stop = () => begin(conversation, { ...(edits && { text: '', marks: undefined }), answers: undefined, edits: undefined });
+  const stop = () => {
+    if (edits) editing(conversation).value = undefined;
+    else begin(conversation, { reply_seq: undefined });
+  };
   const submit = (at?: number) => {
     if (!text.trim()) return;
     told.current = 0;
-    send(conversation, { ...trimmed(written), answers, edits }, at);
+    batch(() => send(conversation, { ...trimmed(written), answers, edits }, at));
   };
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing || mentions.keys(e)) return;
@@ -139,31 +155,18 @@ function send(conversation: number, written: Begun, at?: number) {
   const says = (w: Written): Content => ({ text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) } });
   const content = says({ text, marks });
   const reply = answers && { seq: answers.seq };
-  batch(() => {
-    if (at) {
-      void sendLater(conversation, { content, reply, at }).catch(() => { if (!begunIn(conversation).text) begin(conversation, written); });
-    } else if (edits) {
-      if (edits.body.content?.text?.text !== text) void post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
-    } else {
-      for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
-        void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, lastSeq(log(conversation).value) ?? 0);
-      }
+  if (edits) {
+    if (edits.body.content?.text?.text !== text) void post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
+    editing(conversation).value = undefined;
+    return;
+  }
+  if (at) {
+    void sendLater(conversation, { content, reply, at }).catch(() => { if (!draftIn(conversation).text) begin(conversation, { ...content.text, reply_seq: reply?.seq }); });
+  } else {
+    for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
+      void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, lastSeq(log(conversation).value) ?? 0);
     }
-    begin(conversation, { text: '', answers: undefined, edits: undefined, marks: undefined });
-    draft(conversation, { text: '' });
-  });
-}
-
-/** keepDraft tells the person's other devices what they have begun. */
-function keepDraft(conversation: number) {
-  const now = begun.value.get(conversation);
-  if (now && !now.edits) draft(conversation, now, now.answers?.seq);
-}
-
-function draft(conversation: number, { text, marks = [] }: Written, reply_seq?: number) {
-  const entities = [...marks];
-  const old = dialog(conversation)?.settings?.draft;
-  if ((old?.text ?? '') === text && (old?.reply_seq ?? 0) === (reply_seq ?? 0)) return;
-  change(conversation, (d) => ({ ...d, settings: { ...d.settings, draft: text ? { text, entities, reply_seq, at: Date.now() } : undefined } }));
-  void post('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq });
+  }
+  begin(conversation, { text: '', entities: [], reply_seq: undefined });
+  keepDraft(conversation);
 }

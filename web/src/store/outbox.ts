@@ -98,15 +98,21 @@ function finish(sent: Sending, reply: unknown) {
   });
 }
 
-/** refuse keeps a message, so that no text is lost, and drops everything else. */
+/** refuse keeps a message, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
 function refuse(sent: Sending, refused: Refused) {
   if (sent.method === 'Messages.Send') {
-    outbox.value = outbox.value.map((s) => (s.id === sent.id ? { ...s, refused: refused.message } : s));
-    void save(`outbox:${sent.id}`, outbox.value.find((s) => s.id === sent.id));
+    const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
+    if (reply && refused.code === 'not_found') return replace({ ...sent, request });
+    replace({ ...sent, refused: refused.message });
   } else {
     drop(sent.id);
-    refusal.value = refused.message;
   }
+  refusal.value = refused.message;
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
+}
+
+function replace(next: Sending) {
+  outbox.value = outbox.value.map((s) => (s.id === next.id ? next : s));
+  void save(`outbox:${next.id}`, next);
 }

@@ -1,0 +1,72 @@
+// What people have written is not lost.
+
+import assert from 'node:assert/strict';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+const draftOf = async (person, talk) => (await person.call('Dialogs.List')).dialogs.find((d) => d.conversation_id === talk).settings?.draft?.text;
+
+story('a draft outlasts a reload', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.begins('half a thought');
+  await ann.page.reload();
+  await until('half a thought', () => draftOf(ann, talk));
+  await until('half a thought', () => ann.field.inputValue());
+  await ann.field.press('Enter');
+  await until(undefined, () => draftOf(ann, talk));
+  await until('', () => ann.field.inputValue());
+});
+
+story('a draft outlasts the edit of an earlier message', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.says(talk, 'helo');
+  await ann.begins('half a thought');
+  await ann.chooses('Edit', 'helo');
+  await ann.field.press('Escape');
+  assert.equal(await ann.field.inputValue(), 'half a thought');
+  await ann.edits('helo', 'hello');
+  await ann.sees('hello');
+  assert.equal(await ann.field.inputValue(), 'half a thought');
+});
+
+story('a draft from another device is shown, and looking at it does not delete it', async (world) => {
+  const { ann, talk } = await world.chat();
+  await world.group('Choir', ann);
+  await ann.writes('hello');
+  await ann.begins('from the desk');
+  await ann.opens('Choir');
+  await until('from the desk', () => draftOf(ann, talk));
+  await ann.call('Dialogs.SetDraft', { conversation_id: talk, text: 'from the phone' });
+  await ann.opens('Bob');
+  await until('from the phone', () => ann.field.inputValue());
+  await ann.opens('Choir');
+  await ann.row('Draft: from the phone').waitFor();
+  assert.equal(await draftOf(ann, talk), 'from the phone');
+});
+
+story('a reply to a message that is deleted meanwhile is sent without the quote', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const [first, second] = [await bob.says(talk, 'first'), await bob.says(talk, 'second')];
+  await ann.sees('second');
+  await ann.canWorkAlone();
+  ann.link.cut();
+  await ann.answers('first', 'too late');
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
+  ann.link.mend();
+  await until('too late', async () => (await bob.call('Dialogs.List')).dialogs[0].state.last.body.content.text.text);
+
+  await ann.chooses('Reply', 'second');
+  await ann.page.getByText('Reply to Bob').waitFor();
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });
+  await ann.page.getByText('Reply to Bob').waitFor({ state: 'detached' });
+});
+
+story('the list of chats says that a message was not sent', async (world) => {
+  const { ann, bob } = await world.chat();
+  await ann.canWorkAlone();
+  ann.link.cut();
+  await ann.writes('hello');
+  await ann.call('Privacy.Block', { user_id: bob.id });
+  ann.link.mend();
+  await ann.row('Not sent: hello').waitFor();
+});
