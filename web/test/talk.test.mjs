@@ -121,3 +121,35 @@ story('a quote says what the message says now, and leads to it', async (world) =
     await person.seesNoMore('at seven');
   }
 });
+
+for (const [what, word, fail] of [
+  ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 3502, reason: 'stale' })],
+  ['sync that got no answer', 'Dialogs.Sync', () => {}],
+]) {
+  story(`a ${what} is tried again`, async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await ann.leaves();
+    await bob.says(talk, 'hello');
+    let tries = 0;
+    await ann.context.routeWebSocket(/websocket/, (socket) => {
+      const server = socket.connectToServer();
+      socket.onMessage((sent) => (sent.includes(word) && !tries++ ? fail(socket) : server.send(sent)));
+    });
+    await ann.comes();
+    await until(true, () => tries > 1);
+    await ann.row('hello').waitFor();
+  });
+}
+
+story('what was read elsewhere while the network was gone is read here, too', async (world) => {
+  const { ann, bob } = await world.chat();
+  const choir = await world.group('Choir', bob, ann);
+  await ann.row('Choir').waitFor();
+  await ann.canWorkAlone();
+  const seq = await bob.says(choir, 'hello');
+  await ann.row('1 unread').waitFor();
+  ann.link.cut();
+  await ann.call('Receipts.MarkRead', { conversation_id: choir, seq });
+  ann.link.mend();
+  await ann.row('1 unread').waitFor({ state: 'detached' });
+});

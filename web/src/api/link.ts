@@ -50,15 +50,13 @@ let client: Centrifuge | undefined;
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
   client = new Centrifuge(address(), { token, getToken, data: device(), minReconnectDelay: 300, maxReconnectDelay: 10_000 });
-  let first = true;
   let joining = false; // The channels of a new connection are being named.
   const events: Partial<ClientEvents> = {
-    connected: (c) => {
+    connected: () => {
       open.value = joining = true;
       setTimeout(() => { joining = false; });
       listener.connected();
-      if (first || c.data?.more) listener.behind();
-      first = false;
+      listener.behind(); // Even if all events are recovered: how far people have read is in no log.
     },
     // A conversation that comes or goes later is new, or has become small or large.
     subscribed: (s) => { if (s.wasRecovering ? !s.recovered : !joining) listener.behind(); },
@@ -69,7 +67,8 @@ export function connect(token: string, listener: Listener) {
     disconnected: (d) => {
       deliver();
       open.value = false;
-      ended.value ||= d.code;
+      if (d.code === tooSlow) client?.connect();
+      else ended.value ||= d.code;
     },
   };
   for (const [name, hear] of Object.entries(events)) client.on(name as keyof ClientEvents, hear as () => void);
@@ -104,6 +103,9 @@ function deliver() {
   // Preact has queued the drawing as a microtask, so this one runs after it.
   queueMicrotask(() => { gathering.now = Math.min(gathering.most, gathering.least + performance.now() - began); });
 }
+
+/** tooSlow is the code for a token that came too late. The SDK gives up, but a busy device or a bad network is enough for it. */
+const tooSlow = 3502;
 
 /** signedOut is the code for a device that was signed out on another one. */
 export const signedOut = 4502;

@@ -109,6 +109,9 @@ export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; voi
 let running: Promise<void> | undefined;
 let anew = false;
 
+/** askAgain is how long a server that was too busy to answer is left alone, in ms. */
+const askAgain = 5000;
+
 /** synchronize gets everything that this device has missed. */
 function synchronize(): Promise<void> {
   anew = true;
@@ -118,7 +121,9 @@ function synchronize(): Promise<void> {
         anew = false;
         await pages();
       }
-    } catch { /* Without an answer: the next connection begins again where this has ended. */ } finally { running = undefined; }
+    } catch (no) {
+      if ((no as Refused).passing && open.value) setTimeout(soon, askAgain); // Otherwise the next connection goes on where this has ended.
+    } finally { running = undefined; }
   })());
 }
 
