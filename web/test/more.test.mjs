@@ -33,6 +33,7 @@ story('who is mentioned learns it, and what was to be sent later can be sent now
   await ann.begins('Come, @bo');
   await ann.page.getByRole('option', { name: 'Bob' }).waitFor();
   await ann.field.press('Enter');
+  await ann.page.getByRole('listbox').waitFor({ state: 'detached' }); // Or the next Enter would choose again.
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();

@@ -44,6 +44,7 @@ describe('a bold part', () => {
 describe('a name that is begun', () => {
   it('is what stands between an @ and the caret', () => {
     expect(asked('Hi @ma', 6)).toEqual({ from: 3, name: 'ma' });
+    expect(asked('你好@', 3)).toEqual({ from: 2, name: '' });
     expect(asked('@', 1)).toEqual({ from: 0, name: '' });
     expect(asked('(@Лев all', 5)).toEqual({ from: 1, name: 'Лев' });
   });

@@ -48,9 +48,9 @@ export function inMessages(written: Written, longest: number): Written[] {
   return [trimmed(replace(written, at, text.length, '')), ...inMessages(trimmed(replace(written, 0, at, '')), longest)];
 }
 
-/** asked returns the name that the person has begun after an @, and where that is. */
+/** asked returns the name that the person has begun after an @, and where that is. Chinese has no blank before it. */
 export function asked(text: string, caret: number): { from: number; name: string } | undefined {
-  const begun = /(?:^|[\s([{"'«“])@([^\s@]{0,32})$/u.exec(text.slice(0, caret));
+  const begun = /(?:^|[\s([{"'«“，。！？：；、（\p{sc=Han}])@([^\s@]{0,32})$/u.exec(text.slice(0, caret));
   return begun ? { from: caret - begun[1]!.length - 1, name: begun[1]! } : undefined;
 }
 

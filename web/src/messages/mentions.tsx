@@ -51,7 +51,11 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const all = begun ? members(conversation).value.filter((id) => id !== me.value).map(person) : [];
   const found = begun ? matching(all, begun.name) : [];
   const now = Math.min(at.value, found.length - 1);
-  const choose = (p: Person) => take(mention(written, begun!.from, caret.value, calledBy(p, all), p.user_id));
+  const choose = (p: Person) => {
+    const next = mention(written, begun!.from, caret.value, calledBy(p, all), p.user_id);
+    caret.value = next.caret;
+    take(next);
+  };
 
   /** keys says whether a key was for the list. */
   const keys = (e: KeyboardEvent): boolean => {
