@@ -140,3 +140,14 @@ story('who may do what in a group is on the screen only for those who may', asyn
   await ann.call('Groups.SetRole', { conversation_id: group, request_id: 'admin', user_id: bob.id, role: 'ADMIN' });
   await until(3, () => bob.page.getByRole('button', { name: forAdmins }).count()); // Nothing is above the owner.
 });
+
+story('a search for a username finds nobody else', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const username = `sought_${world.number}`;
+  await bob.call('Profiles.ClaimName', { username });
+  await ann.page.getByRole('button', { name: 'New chat, group or channel' }).click();
+  const sheet = ann.page.getByRole('dialog');
+  await sheet.getByRole('searchbox').fill(username);
+  await sheet.getByRole('checkbox', { name: 'Bob' }).waitFor();
+  await until(1, () => sheet.getByRole('checkbox').count());
+});

@@ -112,7 +112,7 @@ function useFound(sought: string): readonly string[] {
     let late = false;
     const timer = setTimeout(async () => {
       const [named, there] = await Promise.allSettled([call('Profiles.Find', { username: name }), call('People.Get', { user_ids: [name] })]);
-      const ids = [named.status === 'fulfilled' && named.value.user_id, ...(there.status === 'fulfilled' ? there.value.people ?? [] : []).map((p) => p.user_id)];
+      const ids = [named.status === 'fulfilled' && named.value.user_id, ...(there.status === 'fulfilled' ? there.value.people ?? [] : []).map((p) => !p.gone && p.user_id)];
       if (!late) found.value = ids.filter((id) => typeof id === 'string');
     }, pause);
     return () => { late = true; clearTimeout(timer); };
