@@ -48,8 +48,7 @@ story('a reply to a message that is deleted meanwhile is sent without the quote'
   const { ann, bob, talk } = await world.chat();
   const [first, second] = [await bob.says(talk, 'first'), await bob.says(talk, 'second')];
   await ann.sees('second');
-  await ann.canWorkAlone();
-  ann.link.cut();
+  await ann.goesOffline();
   await ann.answers('first', 'too late');
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
   ann.link.mend();
@@ -63,10 +62,37 @@ story('a reply to a message that is deleted meanwhile is sent without the quote'
 
 story('the list of chats says that a message was not sent', async (world) => {
   const { ann, bob } = await world.chat();
-  await ann.canWorkAlone();
-  ann.link.cut();
+  await ann.goesOffline();
   await ann.writes('hello');
   await ann.call('Privacy.Block', { user_id: bob.id });
   ann.link.mend();
   await ann.row('Not sent: hello').waitFor();
+  assert.ok((await ann.log.getByText('unblock').boundingBox()).height > 10, 'the reason cannot be seen');
+});
+
+story('a waiting message can be discarded in any tab, and any tab sends the others', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.field.waitFor();
+  await ann.goesOffline();
+  await ann.writes('angry words');
+  const first = ann.page;
+  await ann.comes();
+  await ann.opens('Bob');
+  await ann.writes('kind words');
+  await ann.chooses('Discard', 'angry words');
+  await first.getByRole('log').getByText('angry words').waitFor({ state: 'detached' });
+  await ann.page.reload();
+  await ann.sees('kind words');
+  await ann.leaves();
+  ann.link.mend();
+  await until(['kind words'], async () => JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).match(/\w+ words/g));
+});
+
+story('an edit that is refused is back in the field', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.says(talk, 'short');
+  await ann.edits('short', 'w'.repeat(5000));
+  await ann.page.getByRole('alert').getByText('5000').waitFor();
+  await until(5000, async () => (await ann.field.inputValue()).length);
 });

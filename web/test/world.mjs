@@ -169,6 +169,13 @@ class Person {
   /** canWorkAlone waits until the page needs no network to open again. */
   async canWorkAlone() { await this.page.evaluate(async () => { await navigator.serviceWorker.ready; }); }
 
+  /** goesOffline cuts the network, and waits until the page knows it. */
+  async goesOffline() {
+    await this.canWorkAlone();
+    this.link.cut();
+    await this.page.getByText('Offline.').waitFor();
+  }
+
   /** reads returns everything in the log that looks like this, in order. */
   async reads(pattern) { return (await this.log.innerText()).match(pattern) ?? []; }
 }

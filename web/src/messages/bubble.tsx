@@ -1,10 +1,9 @@
 // One message on the screen.
 
-import type { ComponentChildren } from 'preact';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
-import { again, drop, pending, type Sending } from '../store/outbox.ts';
+import { again, discard, pending, type Sending } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { Views } from '../groups/views.tsx';
@@ -36,7 +35,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   }
   const picture = d.side === 'ASKED' ? undefined : pictureOf(body); // Nothing that a stranger sends is loaded before the person accepts it.
   return (
-    <div class={`bubble${picture ? ' photo' : ''}`} data-seq={message.seq} tabIndex={-1} data-item onContextMenu={open} onKeyDown={(e) => { if (e.key === 'Enter' && e.target === e.currentTarget) open(e); }} {...choosing(conversation, message)}>
+    <div class={`bubble${picture ? ' photo' : ''}`} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
       {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}>{by} <Mark of={person(message.by)} /></button>}
       {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
@@ -53,6 +52,9 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
     </div>
   );
 }
+
+/** opens are the ways to the menu of a message, besides its button. */
+const opens = (menu: (e: Event) => void) => ({ onContextMenu: menu, onKeyDown(e: KeyboardEvent) { if (e.key === 'Enter' && e.target === e.currentTarget) menu(e); } });
 
 /** pictureOf returns the address of a picture that comes with the page. There are no others yet. */
 function pictureOf(message: Message['body']): string | undefined {
@@ -91,21 +93,21 @@ const excerpt = (text: string, from: number, length: number) => `${from ? '…' 
 /** Unsent is a message that the server does not have yet, or does not want. */
 export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
   const { content, reply } = sending.request;
-  const choose = (e: Event) => openMenu(e, t.notSent, [
-    { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
+  const { refused, held } = sending;
+  const choose = (e: Event) => openMenu(e, t.messageMenu, [
+    Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
     { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(content?.text?.text ?? '') },
-    { icon: 'bin', name: t.discard, bad: true, act: () => drop(sending.id) },
+    Boolean(refused || held) && { icon: 'bin', name: t.discard, bad: true, act: () => discard(sending.id) },
   ]);
   return (
-    <div class="bubble" tabIndex={-1} data-item>
+    <div class="bubble" tabIndex={-1} data-item {...opens(choose)}>
       {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
       {content && isPoll({ content }) ? <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} /> : <Content message={{ content }} picture={pictureOf({ content })} />}
-      <State refused={sending.refused} choose={choose} />
+      {refused && <span class="from refused">{refused}</span>}
+      <span class="at">
+        {refused ? <button class="again" tabIndex={-1} onClick={choose}><Icon name="warn" small />{t.notSent}</button> : <><Icon name="clock" small /><span class="sr">{t.sending}</span></>}
+      </span>
+      <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
     </div>
   );
-}
-
-function State({ refused, choose }: { refused?: string; choose: (e: Event) => void }): ComponentChildren {
-  if (!refused) return <span class="at"><Icon name="clock" small /><span class="sr">{t.sending}</span></span>;
-  return <span class="at"><button class="again" tabIndex={-1} title={refused} onClick={choose}><Icon name="warn" small />{t.notSent}</button><span class="sr">{refused}</span></span>;
 }

@@ -149,14 +149,15 @@ function grow(field: HTMLTextAreaElement) {
   field.style.height = `${field.scrollHeight}px`;
 }
 
-/** send sends what was written, now or at a time. If the server will not keep it until then, it is back in the field. */
+/** send sends what was written, now or at a time. An edit or a time that the server refuses puts it back in the field. */
 function send(conversation: number, written: Begun, at?: number) {
   const { text, marks, answers, edits } = written;
   const says = (w: Written): Content => ({ text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) } });
   const content = says({ text, marks });
   const reply = answers && { seq: answers.seq };
   if (edits) {
-    if (edits.body.content?.text?.text !== text) void post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
+    const back = () => { editing(conversation).value ??= written; };
+    if (edits.body.content?.text?.text !== text) post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
     editing(conversation).value = undefined;
     return;
   }

@@ -13,6 +13,7 @@ export interface Sending<M extends Method = Method> {
   request: Request<M> & { conversation_id?: number };
   at: number; // Unix milliseconds, by this device.
   since?: number; // The last message that was there before, if it is one itself.
+  held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
   refused?: string; // The server's sentence. It waits for the person to decide.
 }
 
@@ -26,17 +27,17 @@ export const pending = <M extends Method>(method: M, conversation: number) =>
 const answered = new Map<string, (reply: unknown, refused?: Refused) => void>();
 let settled: (sent: Sending, reply: unknown) => void = () => {};
 
-/** restore continues with what was left on this device. settle hears of every answer, first of all. */
+/** restore continues with what was left on this device, also by other tabs. settle hears of every answer, first of all. */
 export async function restore(settle: typeof settled) {
   settled = settle;
-  const left = [...(await load<Sending>('outbox:')).values()];
+  const left = [...(await load<Sending>('outbox:')).values()].filter((s) => !outbox.value.some((here) => here.id === s.id));
   outbox.value = [...left, ...outbox.value].sort((a, b) => a.at - b.at);
   flush();
 }
 
 /** post does something as soon as possible, and is done when the server has acknowledged it. */
 export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, since?: number): Promise<Reply<M>> {
-  const sending = { id: random(), method, request, at: Date.now(), since } as unknown as Sending;
+  const sending = { id: random(), method, request, at: Date.now(), since, held: !open.value } as unknown as Sending;
   outbox.value = [...outbox.value, sending];
   void save(`outbox:${sending.id}`, sending);
   flush();
@@ -56,8 +57,16 @@ export function again(id: string) {
   flush();
 }
 
-/** drop gives up what was refused. */
-export function drop(id: string) {
+/** discard gives up what is held or was refused. Other tabs may have it, too. */
+export function discard(id: string) {
+  drop(id);
+  discarded.postMessage(id);
+}
+
+const discarded = new BroadcastChannel('kith-discarded');
+discarded.onmessage = (event) => drop(event.data);
+
+function drop(id: string) {
   outbox.value = outbox.value.filter((s) => s.id !== id);
   void save(`outbox:${id}`, undefined);
 }
@@ -66,7 +75,7 @@ export function drop(id: string) {
 const lanes = new Set<unknown>();
 
 /** flush sends everything that waits, as long as the connection stands. */
-export function flush() {
+function flush() {
   for (const lane of new Set(outbox.value.map((s) => s.request.conversation_id))) void drive(lane);
 }
 
@@ -74,8 +83,9 @@ async function drive(lane: unknown) {
   if (lanes.has(lane)) return;
   lanes.add(lane);
   for (let wait = 500; open.value; ) {
-    const next = outbox.value.find((s) => s.request.conversation_id === lane && !s.refused);
+    let next = outbox.value.find((s) => s.request.conversation_id === lane && !s.refused);
     if (!next) break;
+    if (next.held) replace((next = { ...next, held: false }));
     try {
       const reply = await call(next.method, { ...next.request, request_id: next.id } as never);
       finish(next, reply);
@@ -106,8 +116,8 @@ function refuse(sent: Sending, refused: Refused) {
     replace({ ...sent, refused: refused.message });
   } else {
     drop(sent.id);
+    refusal.value = refused.message;
   }
-  refusal.value = refused.message;
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
 }

@@ -8,7 +8,7 @@ import type { Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import { after, empty, fromPage, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
-import { flush, restore, type Sending } from './outbox.ts';
+import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
 import { allLogs, change, dialogs, everybody, learn, log, me, meet, whenAsked, type Person } from './state.ts';
 
@@ -42,7 +42,7 @@ const glance = 60_000;
 const listener: Listener = {
   event: (channel, event) => (channel.startsWith('c:') ? happened(Number(channel.slice(2)), event) : own(event)),
   signal: (event) => signalled(event),
-  connected() { flush(); void profiles(unknown.splice(0)); for (const hear of hearers) hear({ type: 'Connected' }); },
+  connected() { void restore(settled); void profiles(unknown.splice(0)); for (const hear of hearers) hear({ type: 'Connected' }); },
   behind: () => soon(),
 };
 
