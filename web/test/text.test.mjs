@@ -1,6 +1,8 @@
 // Whatever people write and call themselves is text, and fits.
 
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { story } from './story.mjs';
 
 const phone = { width: 390, height: 780 };
@@ -82,4 +84,21 @@ story('a pile of accents covers nothing around its message', async (world) => {
   const before = await around();
   await words.evaluate((w) => { w.style.visibility = 'hidden'; });
   assert.deepEqual((await around()).map((picture, i) => picture.equals(before[i])), [true, true]);
+});
+
+story('the server still has each refusal that is translated', () => {
+  const cwd = new URL('../..', import.meta.url);
+  const sentences = Object.keys(JSON.parse(readFileSync(new URL('web/src/text/refusals.json', cwd))));
+  const isGone = (sentence) => spawnSync('grep', ['-rqF', '--include=*.go', '--exclude=*_test.go', `"${sentence}"`, 'actors', 'gateway'], { cwd }).status !== 0;
+  assert.deepEqual(sentences.filter(isGone), []);
+});
+
+story('a refusal is in the language of the page', async (world) => {
+  const [ann, bob] = [await world.person('Ann', { locale: 'zh' }), await world.reader('Bob')];
+  const { conversation_id } = await ann.call('Directs.Open', { user_id: bob.id });
+  for (const text of ['一', '二', '三']) await ann.says(conversation_id, text);
+  await ann.page.getByRole('link', { name: 'Bob' }).click();
+  await ann.page.getByRole('textbox').fill('四');
+  await ann.page.keyboard.press('Enter');
+  await ann.page.getByText('最多可以发送 3 条消息').waitFor();
 });

@@ -35,11 +35,10 @@ export type Show = (step: Step) => void;
 
 export const inSheet: Show = (step) => openSheet(() => <Sheet title={step.title}><Form step={step} /></Sheet>);
 
-/** why is the server's sentence, but in the person's language where that says as much. */
+/** why says in a whole sentence what went wrong. */
 export function why(no: unknown): string {
   if (!(no instanceof Refused)) return say.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
-  const wrong = { 'this code is not right': say.wrongCode, 'this password is not right': say.wrongPassword }[no.message];
-  return wrong ?? { lost: t.notLoadedWhy, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}.`;
+  return { lost: t.notLoadedWhy, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`;
 }
 
 export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
@@ -55,7 +54,7 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
       await act?.(...inputs().map((i) => (i.type === 'password' ? i.value : i.value.trim())));
     } catch (no) {
       refused.value = why(no);
-      inputs()[0]?.select();
+      if (fields.length === 1) inputs()[0]?.select(); // Of several, any may be the wrong one.
     }
     busy.value = false;
   };

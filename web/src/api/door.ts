@@ -1,6 +1,6 @@
 // The way to the server without a socket: for signing in, and for people who may not open one yet.
 
-import { device, Refused, type Method, type Reply, type Request } from './link.ts';
+import { device, refusalOf, Refused, type Method, type Reply, type Request } from './link.ts';
 import { keep, random, session, type Session } from './session.ts';
 import type { Installation, Tokens } from './types.gen.ts';
 
@@ -9,7 +9,7 @@ async function post<M extends Method>(method: M, request: Request<M>, token?: st
   const lost = () => { throw new Refused('lost', ''); };
   const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(15_000) }).catch(lost);
   const body = await answer.json().catch(lost) as Reply<M> & { code?: string; detail?: string };
-  if (!answer.ok) throw new Refused(body.code ?? '', body.detail ?? '');
+  if (!answer.ok) throw await refusalOf(body.code ?? '', body.detail ?? '');
   return body;
 }
 

@@ -2,6 +2,7 @@
 
 import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
+import { language } from '../text/index.ts';
 import type { Event, Methods, PersonItem } from './types.gen.ts';
 
 export type Method = keyof Methods;
@@ -25,6 +26,12 @@ export class Refused extends Error {
     this.code = code;
   }
   get passing() { return passing.has(this.code); }
+}
+
+/** refusalOf is what the server has said, in the person's language if that can be loaded. */
+export async function refusalOf(code: string, sentence: string): Promise<Refused> {
+  const to = language.value;
+  return new Refused(code, to === 'en' ? sentence : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence));
 }
 
 /** open says whether the server hears us now. */
@@ -133,7 +140,7 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     return (await client.rpc(method, request)).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
-    throw new Refused(code < 100 ? 'lost' : codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
+    throw code < 100 ? new Refused('lost', message) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
   } finally {
     deliver();
     replied = true;

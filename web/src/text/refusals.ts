@@ -1,0 +1,13 @@
+// The server refuses in English. refusals.json has the sentences that people meet in ordinary use,
+// as they are in the server's source; in a translation $1 is the first value.
+
+import known from './refusals.json';
+
+/** translated returns a sentence that it does not know as it is. */
+export function translated(sentence: string, language: 'ru' | 'zh'): string {
+  for (const [format, words] of Object.entries(known)) {
+    const pattern = new RegExp(`^${format.replace(/%[.\d]*\w|[^\w ]/g, (part) => (part.length > 1 ? '(.+)' : `\\${part}`))}$`);
+    if (pattern.test(sentence)) return sentence.replace(pattern, words[language]);
+  }
+  return sentence;
+}
