@@ -49,6 +49,9 @@ story('a limit is said, and holds back no message', async (world) => {
     await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).click();
   }
   await ann.page.getByText(/at most 5 dialogs can be pinned/i).waitFor();
+  await ann.row('Club 5').click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).waitFor();
+  await ann.page.keyboard.press('Escape');
   await ann.opens('Club 5');
   await ann.writes('Still here');
   await until(true, async () => JSON.stringify(await ann.call('Dialogs.List')).includes('Still here'));
@@ -71,4 +74,11 @@ story('a reaction does not vanish for a moment when the server acknowledges it',
   await ann.writes('Yes, please'); // It is sent when the reaction is acknowledged.
   await arrives('Yes, please');
   assert.equal(await ann.page.evaluate(() => window.vanished), false);
+});
+
+story('a chat that was marked as unread is read when it is opened', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.call('Dialogs.MarkUnread', { conversation_id: await world.group('Choir', ann), unread: true });
+  await ann.row('unread').click();
+  await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs[0].settings?.unread_mark);
 });

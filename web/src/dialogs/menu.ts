@@ -8,15 +8,20 @@ import { t } from '../text/index.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
 
-/** set shows at once how a chat is to be shown from now on. */
-const set = (d: Dialog, settings: Settings) => change(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, ...settings } }));
+/** set shows at once how a chat is to be shown from now on, and takes it back if the server refuses. */
+function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
+  const show = (now?: Settings[K]) => change(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
+  show(value);
+  told.catch(() => show(d.settings?.[key]));
+}
 
 /** forEver is in the year 3000. */
 export const forEver = 32_503_680_000_000;
 
-export function mute(d: Dialog, until: number) {
-  set(d, { muted_until: until });
-  void post('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until });
+export const mute = (d: Dialog, until: number) => set(d, 'muted_until', until, post('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
+
+export function markUnread(d: Dialog, unread: boolean) {
+  if (unread !== Boolean(d.settings?.unread_mark)) set(d, 'unread_mark', unread, post('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
 }
 
 export function chatMenu(event: Event, d: Dialog) {
@@ -28,30 +33,19 @@ export function chatMenu(event: Event, d: Dialog) {
     {
       icon: 'pin', name: pinned ? t.unpin : t.pin, act() {
         const place = pinned ? 0 : pins + 1;
-        set(d, { pinned: place });
-        void post('Dialogs.SetPinned', { conversation_id, place });
+        set(d, 'pinned', place, post('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
     isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) },
     new_ ? {
       icon: 'read', name: t.markRead, act() {
         const seq = d.state?.head;
-        change(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq }, settings: { ...old.settings, unread_mark: false } }));
-        if (unread_mark) void post('Dialogs.MarkUnread', { conversation_id, unread: false });
+        change(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
+        markUnread(d, false);
         if (d.state?.unread) void post('Receipts.MarkRead', { conversation_id, seq });
       },
-    } : {
-      icon: 'flag', name: t.markUnread, act() {
-        set(d, { unread_mark: true });
-        void post('Dialogs.MarkUnread', { conversation_id, unread: true });
-      },
-    },
-    {
-      icon: 'box', name: archived ? t.unarchive : t.toArchive, act() {
-        set(d, { archived: !archived });
-        void post('Dialogs.SetArchived', { conversation_id, archived: !archived });
-      },
-    },
+    } : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
+    { icon: 'box', name: archived ? t.unarchive : t.toArchive, act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })) },
     Boolean(d.peer) && !d.side && {
       icon: 'bin', name: t.clear, bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),

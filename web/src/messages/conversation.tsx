@@ -5,7 +5,7 @@ import { open } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { chatMenu } from '../dialogs/menu.ts';
+import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { typingIn } from '../dialogs/typing.ts';
 import { howMany, useThere } from '../groups/there.ts';
 import { ChatFace } from '../look/face.tsx';
@@ -30,6 +30,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const chosen = chosenIn(conversation);
   const seconds = useAutoDelete(conversation).value;
   useThere(d);
+  useEffect(() => markUnread(d, false), []);
   return (
     <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
       <header class="bar">

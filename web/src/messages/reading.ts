@@ -16,7 +16,7 @@ export function seen(conversation: number, seq: number) {
   const d = dialog(conversation);
   if (!d || seq <= (d.state?.read ?? 0)) return;
   const left = log(conversation).value.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me.value).length;
-  change(conversation, (old) => ({ ...old, state: { ...old.state, read: seq, unread: left, mentions: left ? old.state?.mentions : 0 }, settings: { ...old.settings, unread_mark: false } }));
+  change(conversation, (old) => ({ ...old, state: { ...old.state, read: seq, unread: left, mentions: left ? old.state?.mentions : 0 } }));
   told.set(conversation, seq);
   timer ||= self.setTimeout(tell, 1000);
 }
