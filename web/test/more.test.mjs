@@ -82,3 +82,20 @@ story('a chat that was marked as unread is read when it is opened', async (world
   await ann.row('unread').click();
   await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs[0].settings?.unread_mark);
 });
+
+story('after a start without a network, votes and reactions come when it is back', async (world) => {
+  const { ann, bob } = await world.chat();
+  const conversation_id = await world.group('Lunch', bob, ann);
+  const { seq } = await bob.call('Polls.Create', { conversation_id, question: 'Where?', options: ['Noodles', 'Rice'] });
+  await bob.call('Polls.Vote', { conversation_id, seq, options: [1] });
+  await bob.call('Reactions.React', { conversation_id, seq, emoji: ['👍'] });
+  await ann.opens('Lunch');
+  await ann.sees('1 vote');
+  await ann.goesOffline();
+  await ann.page.reload();
+  await ann.sees('Where?');
+  assert.deepEqual(await ann.reads(/No votes yet/), []);
+  ann.link.mend();
+  await ann.sees('1 vote');
+  await ann.log.getByRole('button', { name: '👍, 1' }).waitFor();
+});

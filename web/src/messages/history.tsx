@@ -3,6 +3,7 @@
 
 import { signal, useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { open } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { after, type Log, type Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
@@ -44,7 +45,8 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const written = saidIn(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
-  useEffect(() => void askReactions(conversation, rows.map((m) => m.seq)));
+  const online = open.value;
+  useEffect(() => { if (online) void askReactions(conversation, rows.map((m) => m.seq)); });
   return (
     <div class="history">
       <div class="scroll" tabIndex={0} role="log" aria-label={t.messages} ref={box} onScroll={() => view.scrolled()} onKeyDown={walk}>

@@ -1,6 +1,7 @@
 // A poll in its message. The result has its place before it is there.
 
 import { useEffect } from 'preact/hooks';
+import { open as online } from '../api/link.ts';
 import type { Content, PollItem } from '../api/types.gen.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
@@ -17,7 +18,8 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const conversation = d.conversation_id!;
   const { seq, body } = message;
   const known = pollNow(conversation, seq);
-  useEffect(() => { if (known === undefined && seq) void askPolls(conversation, [message]).catch(() => {}); }, [known === undefined]);
+  const asks = known === undefined && seq > 0 && online.value;
+  useEffect(() => { if (asks) void askPolls(conversation, [message]).catch(() => {}); }, [asks]);
   if (known === null) return <Words said={body.content!.text!} />;
   const poll = known ?? { options: optionsIn(body) };
   const over = isOver(poll);
@@ -64,7 +66,7 @@ function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Mes
   const open = voters > 0 && !poll.anonymous && (!hasPosts(d) || isAdmin(d));
   return (
     <span class="foot">
-      {open ? <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>{t.votes(voters)}</button> : voters ? t.votes(voters) : t.noVotes}
+      {open ? <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>{t.votes(voters)}</button> : voters ? t.votes(voters) : poll.seq || !message.seq ? t.noVotes : '…'}
       {ends && <span title={poll.closes_at ? moment(poll.closes_at) : undefined}> · {ends}</span>}
     </span>
   );
