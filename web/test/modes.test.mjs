@@ -85,3 +85,17 @@ story('a pinned message that is gone is not shown above the chat either', async 
     await line.waitFor({ state: 'detached' });
   }
 });
+
+story('the chat with somebody who is blocked can be hidden and deleted', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'hello');
+  await ann.call('Privacy.Block', { user_id: bob.id });
+  await ann.page.getByRole('button', { name: 'Unblock' }).waitFor();
+  await about(ann, 'Bob');
+  await ann.page.getByRole('switch', { name: 'Hide this chat' }).waitFor();
+  await ann.page.goBack();
+  await ann.page.getByRole('button', { name: 'Delete chat' }).click();
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs);
+  await ann.row('Bob').waitFor({ state: 'detached' });
+});

@@ -11,14 +11,13 @@ import { t } from '../text/all.ts';
 
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const { info } = d;
-  if (!info) return null; // The person has blocked the other one.
+  const { info } = d; // There is none if the person has blocked the other one.
   const show = (next: DialogInfo) => change(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
   const discreet = (on: boolean) => {
     show({ discreet: on });
     post('Modes.SetDiscreet', { conversation_id, on }).catch(soon);
   };
-  const others = Boolean(d.peer && info.protected && !info.protected_by_me);
+  const others = Boolean(d.peer && info?.protected && !info.protected_by_me);
   const protect = (on: boolean) => {
     show({ protected: on || others, protected_by_me: on && Boolean(d.peer) });
     post('Modes.SetProtected', { conversation_id, on }).then(soon, soon); // The other person may still want it.
@@ -29,8 +28,8 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   };
   return (
     <>
-      {!hasPosts(d) && <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />}
-      {(d.peer || isAdmin(d)) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
+      {info && !hasPosts(d) && <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />}
+      {info && (d.peer || isAdmin(d)) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
       {d.side !== 'ASKED' && <Switch name={t.hide} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />}
     </>
   );

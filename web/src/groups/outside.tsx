@@ -6,6 +6,7 @@ import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
+import { openPerson } from '../profiles/open.tsx';
 import { go } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
@@ -39,7 +40,7 @@ export function Outside({ conversation: conversation_id }: { conversation: numbe
       {joinable ? (
         <div class="card outside"><Portrait dialog={asDialog(group.value!)} says={group.value!.announcement}>
           {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
-          {invited && <p class="small soft" dir="auto">{t.invitedBy(nameOf(person(invited.by!)))}</p>}
+          {invited && <p class="small"><button class="mention" dir="auto" onClick={() => void openPerson(invited.by!)}>{t.invitedBy(nameOf(person(invited.by!)))}</button></p>}
           <p class="both">
             {invited && <button class="button" onClick={decline}>{t.decline}</button>}
             <button class="button main" disabled={!open.value} onClick={join}>{group.value!.type === 'CHANNEL' ? t.subscribe : t.join}</button>

@@ -26,7 +26,7 @@ type Act = 'send' | 'invite' | 'change_info' | 'pin';
 
 /** may says whether the person's role is enough for something in a conversation. */
 export function may(d: Dialog, act: Act): boolean {
-  if (d.peer) return true;
+  if (d.peer) return d.side !== 'CLOSED';
   const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
 }
@@ -44,7 +44,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     !kept && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
-    editable(message) && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
+    editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
     closable(d, message) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id: conversation, seq }) },
     !mine && message.by && !d.peer && { icon: 'people', name: t.profileOf(nameOf(person(message.by))), act: () => void openPerson(message.by!) },

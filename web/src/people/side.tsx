@@ -19,7 +19,10 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
     return (
       <div class="side-note" role="note">
         <p><Icon name="block" small />{say.youBlocked(name)}</p>
-        <span><button class="button" onClick={() => unblock(peer)}>{t.unblock}</button></span>
+        <span>
+          <button class="button" onClick={() => unblock(peer)}>{t.unblock}</button>
+          <button class="button bad" onClick={() => confirm(say.deleteChat, say.deleteChatSays, t.delete, () => decline(d))}>{say.deleteChat}</button>
+        </span>
       </div>
     );
   }
@@ -41,8 +44,10 @@ function accept(d: Dialog) {
   post('Directs.Accept', { conversation_id }).catch(soon);
 }
 
-const askDecline = (d: Dialog) => confirm(say.declineAsk(nameOf(person(d.peer!))), say.declineSays, t.decline, () => {
+const askDecline = (d: Dialog) => confirm(say.declineAsk(nameOf(person(d.peer!))), say.declineSays, t.decline, () => decline(d));
+
+function decline(d: Dialog) {
   go('#/');
   forget(d.conversation_id!);
   post('Directs.Decline', { conversation_id: d.conversation_id! }).catch(soon);
-});
+}

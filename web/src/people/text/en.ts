@@ -75,6 +75,8 @@ export const en = {
   wantsToWrite: (name: string) => `${name} wants to write to you.`,
   seesNothing: 'Until you accept or answer, they do not see whether you have read this.',
   accept: 'Accept',
+  deleteChat: 'Delete chat',
+  deleteChatSays: 'It disappears from your devices, with all its messages. They stay blocked, and are not told.',
   declineAsk: (name: string) => `Decline the request of ${name}?`,
   declineSays: 'It disappears, and nothing that they write reaches you. They are not told.',
 

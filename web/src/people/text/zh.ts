@@ -77,6 +77,8 @@ export const zh: Words = {
   wantsToWrite: (name) => `${name}想给你发消息。`,
   seesNothing: '在你接受或回复之前，对方看不到你是否已读。',
   accept: '接受',
+  deleteChat: '删除聊天',
+  deleteChatSays: '聊天及其全部消息会从你的设备上消失。对方仍然无法联系你，也不会收到通知。',
   declineAsk: (name) => `拒绝${name}的请求？`,
   declineSays: '请求会消失，对方再写的内容也不会送达。对方不会收到通知。',
 
