@@ -271,3 +271,12 @@ withAccounts('an account begins with a call to a recycled number, and leaves no 
   await ann.deletes(await ann.page.evaluate(() => Object.keys(localStorage).find((key) => key.startsWith('kith-refresh')).split(' ')[1]));
   assert.deepEqual(await ann.context.cookies(), []);
 });
+
+withAccounts('the link to a group still leads there after signing up', [], async ({ server, device }) => {
+  const { conversation_id } = await server.call(server.token('bob', 'phone'), 'Groups.Create', { request_id: 'choir', name: 'Choir', join_rule: 'OPEN' });
+  const ann = await device();
+  await ann.goes(`#/c/${conversation_id}`);
+  await ann.byCode();
+  await ann.namesHerself();
+  await ann.sees('Choir');
+});

@@ -21,7 +21,7 @@ export function attend() {
   const [returned, link] = [fromProvider(), linkIn(location.hash)];
   if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
-  else if (location.hash === newcomer) askName().catch(failed);
+  else if (location.hash.startsWith(newcomer)) askName().catch(failed);
   else void call('Credentials.List', {}).then(({ unusual = [], reset_at }) => { // What the device has kept may be settled.
     const stranger = unusual.find((u) => news(u.entry!.at));
     if (stranger) warn(stranger);
@@ -30,7 +30,7 @@ export function attend() {
 }
 
 async function askName() {
-  location.replace('#/');
+  location.replace(`#${location.hash.slice(newcomer.length) || '/'}`);
   const save = async (first_name: string, username?: string) => {
     await call('Profiles.Change', { first_name });
     if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });

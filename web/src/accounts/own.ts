@@ -12,13 +12,13 @@ export const own = mine<ListCredentialsResponse>({
   after: (there) => there,
 });
 
-/** newcomer is the address of somebody who has just signed up. It outlasts what a tenant asks them first. */
+/** newcomer begins the address of somebody who has just signed up; where they were going follows. It outlasts what a tenant asks them first. */
 export const newcomer = '#/welcome';
 
 /** linkIn returns the ticket if an address is that of a QR code. */
 export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {
-  const asked = route.value && (location.hash === newcomer || linkIn(location.hash) || location.search.includes('state='));
+  const asked = route.value && (location.hash.startsWith(newcomer) || linkIn(location.hash) || location.search.includes('state='));
   if ((own.value.unusual || own.value.reset_at || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
 });

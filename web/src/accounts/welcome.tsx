@@ -75,7 +75,7 @@ function signUp() {
 /** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
 async function finish(request: FinishSignInRequest): Promise<string | undefined> {
   const { tokens, created, second_factor, dormant, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
-  if (created) location.replace(newcomer);
+  if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (dormant) {
     show({
