@@ -13,7 +13,7 @@ import { hearHolding } from './look/hold.ts';
 import { Icon, Logo } from './look/icons.tsx';
 import { closeMenu, Menu } from './look/menu.tsx';
 import { Lazy } from './look/lazy.tsx';
-import { Sheets } from './look/sheet.tsx';
+import { closeSheet, Sheets } from './look/sheet.tsx';
 import { Strip, Toast } from './look/strip.tsx';
 import { Conversation } from './messages/conversation.tsx';
 import { asking } from './people/pending.ts';
@@ -97,5 +97,6 @@ addEventListener('hashchange', (event) => {
   closeMenu();
   if (followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
 });
+globalThis.navigation?.addEventListener('navigate', (event) => { if (event.navigationType === 'traverse') closeSheet(); });
 void begin();
 if (import.meta.env.PROD && 'serviceWorker' in navigator) void import('./offline.ts');

@@ -99,3 +99,13 @@ story('the chat with somebody who is blocked can be hidden and deleted', async (
   await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs);
   await ann.row('Bob').waitFor({ state: 'detached' });
 });
+
+story('in high contrast a switch shows whether it is on', async (world) => {
+  const { ann } = await world.chat();
+  await ann.page.emulateMedia({ forcedColors: 'active', reducedMotion: 'reduce' });
+  await about(ann, 'Bob');
+  const control = ann.page.getByRole('switch', { name: 'Notifications' });
+  const on = await control.screenshot();
+  await control.dispatchEvent('click'); // Without the pointer and the focus, which change the picture, too.
+  await until(false, async () => on.equals(await control.screenshot()));
+});

@@ -99,3 +99,22 @@ story('after a start without a network, votes and reactions come when it is back
   await ann.sees('1 vote');
   await ann.log.getByRole('button', { name: '👍, 1' }).waitFor();
 });
+
+story('a sheet with text in it outlasts a click beside it, but not the way back', async (world) => {
+  const { ann } = await world.chat();
+  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
+  const question = ann.page.getByRole('textbox', { name: 'Question' });
+  await question.fill('Where?');
+  await ann.page.mouse.click(5, 5);
+  assert.equal(await question.count(), 1);
+  await ann.page.goBack();
+  await question.waitFor({ state: 'detached' });
+});
+
+story('the focus stays in the chat when its message is deleted', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'hello');
+  await ann.chooses('Delete for me', 'hello');
+  await until(true, () => ann.log.evaluate((log) => log === document.activeElement));
+});

@@ -108,12 +108,12 @@ function Row({ dialog: d }: { dialog: Dialog }) {
           {hasPosts(d) && <Icon name="megaphone" small />}
           <b class="name cut" dir="auto">{titleOf(d)}</b>
           {d.peer && <Mark of={person(d.peer)} />}
-          {quiet && <Icon name="quiet" small />}
+          {quiet && <><Icon name="quiet" small /><span class="sr">{t.muted}</span></>}
           {last && <time>{!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}{brief(last.at)}</time>}
         </span>
         <span>
           <Say dialog={d} last={last} here={here} />
-          {mentions > 0 && <span class="badge" title={t.mentioned}>@</span>}
+          {mentions > 0 && <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>@</span>}
           {unread > 0 ? <span class={`badge${quiet ? ' quiet' : ''}`}>{number(unread)}<span class="sr"> {t.unreadWord}</span></span>
             : d.settings?.unread_mark ? <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>
               : d.settings?.pinned ? <Icon name="pin" small /> : null}

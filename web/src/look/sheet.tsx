@@ -20,6 +20,7 @@ export function Sheets() {
 
 export function Sheet({ title, children }: { title: string; children: ComponentChildren }) {
   const box = useRef<HTMLDialogElement>(null);
+  const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
   useLayoutEffect(() => {
     const dialog = box.current!;
     const closed = () => closeSheet();
@@ -31,7 +32,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
     };
   }, []);
   return (
-    <dialog class="over card" ref={box} aria-label={title} onClick={(e) => { if (e.target === box.current) closeSheet(); }}>
+    <dialog class="over card" ref={box} aria-label={title} onInput={() => { typed.current = true; }} onClick={(e) => { if (e.target === box.current && !typed.current) closeSheet(); }}>
       <header class="bar"><h2 class="grow cut">{title}</h2><button class="icon" aria-label={t.close} onClick={closeSheet}><Icon name="x" /></button></header>
       {children}
     </dialog>

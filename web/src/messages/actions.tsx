@@ -78,9 +78,13 @@ function closable(d: Dialog, message: Message): boolean {
   return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && isAdmin(d))));
 }
 
+/** focusLog keeps the keyboard in the chat when what had the focus disappears. */
+export const focusLog = () => document.querySelector<HTMLElement>('[role=log]')?.focus({ preventScroll: true });
+
 /** remove deletes messages for the person alone, on all their devices. */
 export function remove(conversation: number, seqs: number[]) {
   const there = log(conversation);
+  setTimeout(focusLog); // After a menu has given the focus back to what is gone.
   there.value = without(there.value, seqs);
   void post('Messages.Delete', { conversation_id: conversation, seqs });
 }

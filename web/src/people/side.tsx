@@ -3,6 +3,7 @@
 
 import { Icon } from '../look/icons.tsx';
 import { confirm } from '../look/sheet.tsx';
+import { focusLog } from '../messages/actions.tsx';
 import { go } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
@@ -41,6 +42,7 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
 function accept(d: Dialog) {
   const conversation_id = d.conversation_id!;
   change(conversation_id, (old) => ({ ...old, side: undefined }));
+  focusLog();
   post('Directs.Accept', { conversation_id }).catch(soon);
 }
 

@@ -37,6 +37,7 @@ export const en = {
   nothingFound: 'Nothing found',
   unnamed: 'Unnamed',
   mentioned: 'You are mentioned',
+  muted: 'muted',
   unreadWord: 'unread',
   draft: 'Draft:',
   unsent: 'Not sent:',

@@ -36,6 +36,7 @@ export const ru: Text = {
   nothingFound: 'Ничего не найдено',
   unnamed: 'Без названия',
   mentioned: 'Вас упомянули',
+  muted: 'без звука',
   unreadWord: 'непрочитано',
   draft: 'Черновик:',
   unsent: 'Не отправлено:',

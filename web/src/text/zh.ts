@@ -36,6 +36,7 @@ export const zh: Text = {
   nothingFound: '没有找到',
   unnamed: '未命名',
   mentioned: '有人提到了你',
+  muted: '已静音',
   unreadWord: '未读',
   draft: '草稿：',
   unsent: '未发送：',
