@@ -53,6 +53,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   if (unsent.length && rows.at(-1)?.by !== me.value) {
     out.push(<li class="turn mine" key="unsent"><div class="says">{unsent.map((s) => <Unsent key={s.id} sending={s} />)}</div></li>);
   }
+  if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
 }
 

@@ -9,7 +9,7 @@ import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-import { brief, moment, t } from '../text/all.ts';
+import { clock, moment, t } from '../text/all.ts';
 import { signOut } from './storage.tsx';
 
 /** devices are where the person is signed in, this one first, then the latest; undefined: not known yet. */
@@ -57,6 +57,9 @@ export function Devices() {
   );
 }
 
+/** The server knows only within which hour a device has connected. */
+const hour = 3_600_000;
+
 function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
   const at = d.connected_at;
   return (
@@ -64,7 +67,7 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
       <Icon name={/Android|iPhone|iOS/.test(d.os ?? '') ? 'phone' : 'laptop'} />
       <span class="grow">
         <b class="cut" dir="auto">{nameOf(d)}</b><br />
-        <span class="small soft">{[d.app, d.city].map((part) => part && `${part} · `)}{at && <time title={moment(at)}>{t.connected(brief(at))}</time>}</span>
+        <span class="small soft">{[d.app, d.city].map((part) => part && `${part} · `)}{at && <time>{t.connected(`${moment(at)}–${clock(at + hour)}`)}</time>}</span>
       </span>
       <button class="button little" onClick={out}>{t.signOut}<span class="sr"> {nameOf(d)}</span></button>
     </li>

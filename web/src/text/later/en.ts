@@ -46,7 +46,7 @@ export const en = {
   genderSays: 'If you like, in your own words',
   genders: { woman: 'Woman', man: 'Man', 'non-binary': 'Non-binary' },
   status: 'Status',
-  statusSays: 'Shown while you are online',
+  statusSays: 'Shown to those who may see whether you are online',
   changePicture: 'Change picture',
   choosePicture: 'Choose a picture',
   noPicture: 'Initials, no picture',

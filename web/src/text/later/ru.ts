@@ -40,7 +40,7 @@ export const ru: Later = {
   genderSays: 'Если хотите, своими словами',
   genders: { woman: 'Женский', man: 'Мужской', 'non-binary': 'Небинарный' },
   status: 'Статус',
-  statusSays: 'Виден, пока вы в сети',
+  statusSays: 'Виден тем, кто может видеть, в сети ли вы',
   changePicture: 'Сменить фото',
   choosePicture: 'Выберите фото',
   noPicture: 'Инициалы без фото',

@@ -38,7 +38,7 @@ export const zh: Later = {
   genderSays: '选填，可以用自己的话',
   genders: { woman: '女', man: '男', 'non-binary': '非二元' },
   status: '状态',
-  statusSays: '你在线时显示',
+  statusSays: '能看到你是否在线的人可见',
   changePicture: '更换头像',
   choosePicture: '选择头像',
   noPicture: '不用头像，显示首字',
