@@ -20,7 +20,11 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     rollupOptions: {
       input: { main: 'index.html', worker: 'src/worker.ts' },
-      output: { entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js') },
+      output: {
+        entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
+        // What every visit needs is one file, which compresses better than thirty.
+        codeSplitting: { groups: [{ name: 'first', tags: ['$initial'], test: (id) => !id.endsWith('/worker.ts') }] },
+      },
     },
   },
   server: { proxy: { '/connection': { target: server, ws: true }, '/v1': server } },
