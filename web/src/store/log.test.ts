@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
-import { after, empty, find, firstSeq, latest, newer, older, type Log, type Message } from './log.ts';
+import { after, empty, find, firstSeq, latest, newer, older, without, type Log, type Message } from './log.ts';
 
 const said = (seq: number, text = `${seq}`, more: object = {}) => ({ type: 'MessageSent', seq, at: seq * 1000, by: 'ann', body: { content: { text: { text } }, ...more } }) as Message;
 const page = (from: number, to: number, more = {}) => ({ events: Array.from({ length: to - from + 1 }, (_, i) => said(from + i)), ...more });
@@ -23,15 +23,16 @@ describe('what happens changes the log', () => {
     expect(words(edited, 8)).toBe('yes');
   });
 
-  test('a message that has expired is not quoted any more', () => {
+  test('a message that has expired or was deleted here is not quoted any more', () => {
     const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: said(6).body, replied_by: 'ann' }));
     const later = after(quoting, { type: 'MessagesExpired', seq: 20, at: 1, body: { from: 6, through: 6 } });
     expect(find(later, 8)).toEqual(said(8, 'yes', { reply_to: 6 }));
+    expect(without(quoting, [6])).toEqual(later);
   });
 
   test('an edit keeps what the message answers', () => {
-    const edited = after(after(log, said(8, 'yes', { reply_to: 6 })), { type: 'MessageEdited', seq: 20, at: 1, body: { seq: 8, message: { content: { text: { text: 'no' } } } } });
-    expect(find(edited, 8)?.body).toMatchObject({ reply_to: 6, content: { text: { text: 'no' } } });
+    const edited = after(after(log, said(8, 'yes', { reply_to: 6, replied_by: 'ann' })), { type: 'MessageEdited', seq: 20, at: 1, body: { seq: 8, message: { content: { text: { text: 'no' } } } } });
+    expect(find(edited, 8)?.body).toMatchObject({ reply_to: 6, replied_by: 'ann', content: { text: { text: 'no' } } });
   });
 
   test('nothing is left of what was deleted for everybody, quotes included', () => {

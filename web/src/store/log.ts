@@ -70,7 +70,7 @@ export function find(log: Log | undefined, seq: number): Message | undefined {
 }
 
 /** without drops messages that were deleted for this person. */
-export const without = (log: Log, seqs: readonly number[]): Log => ({ ...log, rows: log.rows.filter((r) => !seqs.includes(r.seq)) });
+export const without = (log: Log, seqs: readonly number[]): Log => dropping(log, (seq) => seqs.includes(seq));
 
 /** after is what a log is when an event has happened. */
 export function after(log: Log, event: Event): Log {
@@ -83,13 +83,17 @@ export function after(log: Log, event: Event): Log {
       return says(log, event.body.seq!, { revoked: true });
     case 'MessagesExpired': {
       const { from = 0, through = 0 } = event.body;
-      const gone = (seq = -1) => seq >= from && seq <= through;
-      const unquoted = (r: Row) => (isMessage(r) && gone(r.body.reply_to) ? { ...r, body: { ...r.body, replied: undefined, replied_by: undefined } } : r);
-      return { ...log, rows: log.rows.filter((r) => !gone(r.seq)).map(unquoted) };
+      return dropping(log, (seq) => seq >= from && seq <= through);
     }
     default:
       return log;
   }
+}
+
+/** dropping removes messages: where they stand, and where others quote them. */
+function dropping(log: Log, gone: (seq: number) => boolean): Log {
+  const unquoted = (r: Row) => (isMessage(r) && r.body.reply_to && gone(r.body.reply_to) ? { ...r, body: { ...r.body, replied: undefined, replied_by: undefined } } : r);
+  return { ...log, rows: log.rows.filter((r) => !gone(r.seq)).map(unquoted) };
 }
 
 /** says changes what a message says: where it stands, and where others quote it. */
@@ -99,7 +103,7 @@ function says(log: Log, seq: number, body: Message['body']): Log {
     ...log,
     rows: log.rows.map((row) => {
       if (!isMessage(row)) return row;
-      if (row.seq === seq) return { ...row, body: { ...body, reply_to: row.body.reply_to, replied: row.body.replied } };
+      if (row.seq === seq) return { ...row, body: { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by } };
       if (row.body.reply_to === seq) return { ...row, body: { ...row.body, replied: body } };
       return row;
     }),
