@@ -124,7 +124,7 @@ story('a quote says what the message says now, and leads to it', async (world) =
 
 for (const [what, word, fail] of [
   ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 3502, reason: 'stale' })],
-  ['sync that got no answer', 'Dialogs.Sync', () => {}],
+  ['sync that met a busy server', 'Dialogs.Sync', (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } }))],
 ]) {
   story(`a ${what} is tried again`, async (world) => {
     const { ann, bob, talk } = await world.chat();
@@ -133,13 +133,27 @@ for (const [what, word, fail] of [
     let tries = 0;
     await ann.context.routeWebSocket(/websocket/, (socket) => {
       const server = socket.connectToServer();
-      socket.onMessage((sent) => (sent.includes(word) && !tries++ ? fail(socket) : server.send(sent)));
+      socket.onMessage((sent) => (sent.includes(word) && !tries++ ? fail(socket, JSON.parse(sent)) : server.send(sent)));
     });
     await ann.comes();
     await until(true, () => tries > 1);
     await ann.row('hello').waitFor();
   });
 }
+
+story('a sync may take longer than the five seconds of the SDK', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.field.waitFor();
+  await ann.leaves();
+  await bob.says(talk, 'hello');
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Dialogs.Sync') ? 6000 : 0));
+  });
+  await ann.comes();
+  await ann.row('hello').waitFor();
+});
 
 story('what was read elsewhere while the network was gone is read here, too', async (world) => {
   const { ann, bob } = await world.chat();

@@ -51,12 +51,15 @@ export interface Listener {
   behind(): void;
 }
 
+/** patience is how long a call waits, in ms. A page of a sync takes long on a slow network, and asking again only adds to it. */
+const patience = { connection: 5000, reply: 30_000 };
+
 let client: Centrifuge | undefined;
 
 /** connect opens the connection, and keeps opening it until the server ends it for good. */
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
-  client = new Centrifuge(address(), { token, getToken, data: device(), minReconnectDelay: 300, maxReconnectDelay: 10_000 });
+  client = new Centrifuge(address(), { token, getToken, data: device(), timeout: patience.reply, minReconnectDelay: 300, maxReconnectDelay: 10_000 });
   let joining = false; // The channels of a new connection are being named.
   const events: Partial<ClientEvents> = {
     connected: () => {
@@ -137,6 +140,7 @@ export function hangUp() {
 export async function call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
   if (!client) throw new Refused('lost', 'There is no connection');
   try {
+    if (!open.value) await client.ready(patience.connection);
     return (await client.rpc(method, request)).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
