@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { story } from './story.mjs';
+import { shared } from './world.mjs';
 
 const phone = { width: 390, height: 780 };
 
@@ -101,4 +102,13 @@ story('a refusal is in the language of the page', async (world) => {
   await ann.page.getByRole('textbox').fill('四');
   await ann.page.keyboard.press('Enter');
   await ann.page.getByText('最多可以发送 3 条消息').waitFor();
+});
+
+story('a long name does not push the mark of a scammer off the screen', async (world) => {
+  const { ann, bob } = await world.chat();
+  await bob.call('Profiles.Change', { request_id: 'long', first_name: 'W'.repeat(60) });
+  shared.server.operate('mark', bob.id, 'scam');
+  await ann.page.setViewportSize(phone);
+  const { x, width } = await ann.page.getByRole('heading', { name: 'WWW' }).getByTitle('scam').boundingBox();
+  assert.ok(x + width < phone.width, `the mark is at ${x} px`);
 });

@@ -37,7 +37,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   return (
     <div class={`bubble${picture ? ' photo' : ''}`} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
-      {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}>{by} <Mark of={person(message.by)} /></button>}
+      {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}><span class="cut">{by}</span><Mark of={person(message.by)} /></button>}
       {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
       {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}

@@ -37,7 +37,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <a class="icon up" href="#/" aria-label={t.backToChats}><Icon name="back" /></a>
         <a class="title grow" href={toChat(conversation, 'details')}>
           <ChatFace dialog={d} size={38} />
-          <span class="grow"><h1 class="who cut" dir="auto">{title}{d.peer && <> <Mark of={person(d.peer)} /></>}</h1><p class="small soft cut">{about(d)}</p></span>
+          <span class="grow"><h1 class="who"><span class="cut" dir="auto">{title}</span>{d.peer && <Mark of={person(d.peer)} />}</h1><p class="small soft cut">{about(d)}</p></span>
         </a>
         <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
       </header>

@@ -52,7 +52,7 @@ function List({ who }: { who: string }) {
   const inRequests = asked.value && requests.length > 0;
   const words = sought.value.toLowerCase().split(/[\s@]+/).filter(Boolean);
   const known = [...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value))].map(person);
-  const shown = known.filter(kinds[kind.value])
+  const shown = known.filter((p) => !p.gone).filter(kinds[kind.value])
     .filter((p) => words.every((w) => `${nameOf(p)} ${p.username ?? ''}`.toLowerCase().includes(w)))
     .sort((a, b) => nameOf(a).localeCompare(nameOf(b), language.value));
   return (
