@@ -4,6 +4,7 @@
 import { computed, signal } from '@preact/signals';
 import { call } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
+import { everyPage } from '../store/mine.ts';
 import { post } from '../store/outbox.ts';
 import { chats, dialogs, me } from '../store/state.ts';
 
@@ -20,16 +21,25 @@ const asked = new Set<number>();
 
 /** meetPeople finds out who is in the latest groups. */
 export async function meetPeople() {
-  const fresh = chats.value.filter((d) => d.info?.type === 'GROUP' && (d.info.members ?? 0) <= page).slice(0, latest).filter((d) => !asked.has(d.conversation_id!));
-  await Promise.all(fresh.map(async ({ conversation_id = 0 }) => {
-    asked.add(conversation_id);
-    try {
-      const { members = [] } = await call('Groups.Members', { conversation_id, limit: page });
-      const next = new Map(groups.value);
-      for (const { user_id = '' } of members) next.set(user_id, [...(next.get(user_id) ?? []), conversation_id]);
-      groups.value = next;
-    } catch { asked.delete(conversation_id); } // Asked again next time.
-  }));
+  const some = chats.value.filter((d) => d.info?.type === 'GROUP' && (d.info.members ?? 0) <= page).slice(0, latest);
+  await Promise.allSettled(some.map(meetIn)); // What fails is asked again next time.
+}
+
+/** sharedGroup looks through all groups that make people acquaintances, until it finds somebody. */
+export async function sharedGroup(user: string): Promise<number | undefined> {
+  for (const d of dialogs.value.values()) {
+    if (!inCommon(user).length && d.info?.type === 'GROUP' && !d.info.large) await meetIn(d);
+  }
+  return inCommon(user)[0]?.conversation_id;
+}
+
+async function meetIn({ conversation_id = 0 }: Dialog) {
+  if (asked.has(conversation_id)) return;
+  const members = await everyPage((cursor) => call('Groups.Members', { conversation_id, cursor, limit: page }).then((r) => ({ ...r, items: r.members ?? [] })));
+  asked.add(conversation_id);
+  const next = new Map(groups.value);
+  for (const { user_id = '' } of members) next.set(user_id, [...new Set(next.get(user_id)).add(conversation_id)]);
+  groups.value = next;
 }
 
 /** acquaintances are those with whom the person talks, the latest first, then those whom they know from groups. */

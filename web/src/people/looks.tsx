@@ -4,7 +4,7 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { PersonItem, PrivacyDecision } from '../api/types.gen.ts';
-import { inCommon } from '../groups/acquaintances.ts';
+import { sharedGroup } from '../groups/acquaintances.ts';
 import { picking } from '../groups/pick.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
@@ -25,7 +25,7 @@ const picked = signal<readonly string[]>([]);
 interface Seen { card: PersonItem; decisions: readonly PrivacyDecision[] }
 
 async function look(as: Looker): Promise<Seen> {
-  const question = typeof as === 'string' ? { as } : { user_id: as.id, conversation_id: inCommon(as.id)[0]?.conversation_id };
+  const question = typeof as === 'string' ? { as } : { user_id: as.id, conversation_id: await sharedGroup(as.id) };
   const [{ person: card = {} }, { decisions = [] }] = await Promise.all([call('People.Look', question), call('Privacy.Explain', question)]);
   return { card, decisions };
 }
@@ -36,7 +36,7 @@ export function Looks() {
   const mine = person(me.value);
   useEffect(() => {
     let late = false;
-    if (open.value) look(as.value).then((next) => { if (!late) seen.value = next; }, () => {});
+    if (open.value) void look(as.value).catch(() => undefined).then((next) => { if (!late) seen.value = next; });
     else seen.value = undefined; // What was true before may not be any more.
     return () => { late = true; };
   }, [as.value, open.value, rules.value, blocked.value, mine]);
