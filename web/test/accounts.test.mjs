@@ -280,3 +280,18 @@ withAccounts('the link to a group still leads there after signing up', [], async
   await ann.namesHerself();
   await ann.sees('Choir');
 });
+
+withAccounts('a new password offers to sign out the other devices', [], async ({ device }) => {
+  const [ann, other] = [await device(), await device()];
+  await ann.byCode();
+  await ann.namesHerself();
+  await other.byCode();
+  await ann.press('It was me');
+  await ann.done();
+  await ann.goes('#/settings/security');
+  await ann.press('Add Password');
+  await ann.enters({ 'New password': 'correct horse' });
+  await ann.looksAt('Other devices are still signed in');
+  await ann.press('Sign out all other devices');
+  await other.sees('This device was signed out');
+});

@@ -52,12 +52,22 @@ export async function set(way: Way) {
   if (way === 'PASSWORD' || second) {
     return inSheet({
       title, says: say.passwordSays, fields: second ? [[say.newPassword, 'newPassword'], [say.hint, 'optional']] : [[say.newPassword, 'newPassword']],
-      main: [say.save, (password, hint) => knock('Credentials.SetPassword', { password, second, hint }).then(closeSheet)],
+      main: [say.save, (password, hint) => knock('Credentials.SetPassword', { password, second, hint }).then(second ? closeSheet : offerSignOut)],
     });
   }
   return inSheet({
     title, says: say.addressSays, fields: [[title, 'name']],
     main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => add({ proof, recovery: way === 'RECOVERY_MAIL' }))],
+  });
+}
+
+/** offerSignOut follows a new password, which people often set because somebody else knows the old one. */
+async function offerSignOut() {
+  const { devices = [] } = await knock('Devices.List', {});
+  if (devices.length < 2) return closeSheet();
+  return inSheet({
+    title: say.passwordSaved, says: say.othersStay,
+    main: [t.signOutOthers, () => knock('Devices.SignOut', { all_others: true }).then(closeSheet), 'bad'], others: [[t.close, closeSheet]],
   });
 }
 

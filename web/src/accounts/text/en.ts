@@ -73,6 +73,8 @@ export const en = {
   twoStepsSays: 'The second password is asked for at each sign-in without a passkey. Then a code alone lets nobody in.',
   newPasskey: 'New passkey',
   passkeySays: 'Sign in with your face, finger or PIN',
+  passwordSaved: 'Your password is saved',
+  othersStay: 'Other devices are still signed in. If somebody else may have one of them, sign them out.',
   passwordSays: 'At least eight characters. A few words are easy to remember and hard to guess.',
   addressSays: 'It only ever gets codes. Nobody else sees it.',
   newPassword: 'New password',

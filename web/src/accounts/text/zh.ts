@@ -75,6 +75,8 @@ export const zh: Words = {
   twoStepsSays: '不使用通行密钥登录时都需输入二步密码，仅凭验证码无法登录。',
   newPasskey: '新的通行密钥',
   passkeySays: '用面容、指纹或 PIN 登录',
+  passwordSaved: '密码已保存',
+  othersStay: '其他设备仍处于登录状态。如果其中可能有别人的设备，请让它们退出登录。',
   passwordSays: '至少八个字符。几个词语好记又难猜。',
   addressSays: '仅用于接收验证码，其他人看不到。',
   newPassword: '新密码',
