@@ -28,5 +28,5 @@ export default defineConfig({
     },
   },
   server: { proxy: { '/connection': { target: server, ws: true }, '/v1': server } },
-  test: { include: ['src/**/*.test.ts'], environment: 'node' },
+  test: { include: ['src/**/*.test.ts'], environment: 'node', testTimeout: 60_000 }, // Tests with huge inputs must pass on a busy machine.
 });

@@ -283,3 +283,18 @@ story('who has somebody’s number in their address book finds them, and can del
     await server.stop();
   }
 });
+
+story('how somebody looks to a person counts an old group that they share', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const conversation_id = await world.group('School', ann, bob);
+  await ann.row('School').waitFor();
+  await ann.call('Dialogs.SetArchived', { conversation_id, archived: true });
+  await ann.chats.getByRole('button', { name: 'Archive' }).waitFor();
+  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
+  await seen.getByRole('button', { name: 'Somebody else' }).click();
+  await ann.page.getByRole('dialog').getByRole('searchbox').fill(bob.id);
+  await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
+  await ann.page.getByRole('button', { name: 'Show' }).click();
+  await seen.getByText('Message', { exact: true }).waitFor();
+});
