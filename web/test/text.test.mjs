@@ -107,7 +107,7 @@ story('a refusal is in the language of the page', async (world) => {
 story('a long name does not push the mark of a scammer off the screen', async (world) => {
   const { ann, bob } = await world.chat();
   await bob.call('Profiles.Change', { request_id: 'long', first_name: 'W'.repeat(60) });
-  shared.server.operate('mark', bob.id, 'scam');
+  shared.server.operate('mark', bob.id, 'scam', '--reason=reported');
   await ann.page.setViewportSize(phone);
   const { x, width } = await ann.page.getByRole('heading', { name: 'WWW' }).getByTitle('scam').boundingBox();
   assert.ok(x + width < phone.width, `the mark is at ${x} px`);
