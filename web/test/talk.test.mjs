@@ -167,3 +167,22 @@ story('what was read elsewhere while the network was gone is read here, too', as
   ann.link.mend();
   await ann.row('1 unread').waitFor({ state: 'detached' });
 });
+
+story('a message that overtakes a page of a sync stays', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.field.waitFor();
+  await ann.leaves();
+  await bob.says(talk, 'the early one');
+  let release;
+  await ann.context.routeWebSocket(/websocket/, (socket) => socket.connectToServer().onMessage((got) => {
+    if (got.includes('the early one') && !release) release = () => socket.send(got);
+    else socket.send(got);
+  }));
+  await ann.comes();
+  await until(true, () => Boolean(release));
+  await bob.says(talk, 'the late one');
+  await ann.row('the late one').waitFor();
+  release();
+  await ann.row(/the late one.*2 unread/).waitFor();
+});

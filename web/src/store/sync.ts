@@ -59,6 +59,7 @@ const tell = (event: Event, conversation?: number) => { for (const hear of heare
 
 /** happened brings an event of a conversation to its log and to the list. */
 function happened(conversation: number, event: Event) {
+  if (running) meanwhile.push([conversation, event]);
   batch(() => {
     const there = log(conversation);
     there.value = after(there.value, event);
@@ -109,6 +110,9 @@ export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; voi
 let running: Promise<void> | undefined;
 let anew = false;
 
+/** meanwhile are the events since the running sync began. Its pages may be older, so they are applied again. */
+let meanwhile: [conversation: number, event: Event][] = [];
+
 /** askAgain is how long a server that was too busy to answer is left alone, in ms. */
 const askAgain = 5000;
 
@@ -123,7 +127,10 @@ function synchronize(): Promise<void> {
       }
     } catch (no) {
       if ((no as Refused).passing && open.value) setTimeout(soon, askAgain); // Otherwise the next connection goes on where this has ended.
-    } finally { running = undefined; }
+    } finally {
+      running = undefined;
+      meanwhile = [];
+    }
   })());
 }
 
@@ -163,15 +170,16 @@ function reset() {
   for (const log of allLogs()) log.value = empty;
 }
 
-function synced({ dialog: item, left, reset, more, events = [], hidden = [] }: SyncedDialog) {
+function synced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
   const id = item!.conversation_id!;
   if (left) return forget(id);
-  dialogs.value = new Map(dialogs.value).set(id, item!);
+  const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
+  dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
   const there = log(id);
   let now = reset || more ? empty : there.value;
   if (reset || more) now = { ...fromPage({ events }), before: true };
   else for (const event of events) now = after(now, event);
-  there.value = without(now, hidden);
+  there.value = without(newer.reduce(after, now), hidden);
 }
 
 /** forget drops what this device has of a conversation that the person has left. */
