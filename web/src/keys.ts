@@ -5,7 +5,7 @@ import { go, route, toChat } from './route.ts';
 import { chats } from './store/state.ts';
 
 export function keys(event: KeyboardEvent) {
-  if (event.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
+  if (event.defaultPrevented || event.isComposing || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
   const act = (event.metaKey || event.ctrlKey) && event.key === 'k' ? search
     : event.altKey && event.key === 'ArrowDown' ? () => step(1)
       : event.altKey && event.key === 'ArrowUp' ? () => step(-1)

@@ -112,3 +112,17 @@ story('a long name does not push the mark of a scammer off the screen', async (w
   const { x, width } = await ann.page.getByRole('heading', { name: 'WWW' }).getByTitle('scam').boundingBox();
   assert.ok(x + width < phone.width, `the mark is at ${x} px`);
 });
+
+story('a search needs no accents', async (world) => {
+  const { ann } = await world.chat();
+  await world.group('Ёлка у Tomás', ann);
+  await ann.page.getByRole('searchbox', { name: 'Search chats' }).fill('елка tomas');
+  await ann.row('Bob').waitFor({ state: 'detached' });
+  await ann.row('Ёлка').waitFor();
+});
+
+story('Escape in an input method does not leave the chat', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.field.dispatchEvent('keydown', { key: 'Escape', isComposing: true });
+  assert.equal(await ann.page.evaluate(() => location.hash), `#/c/${talk}`);
+});

@@ -16,6 +16,7 @@ import { openSheet } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
 import { go, route, toChat } from '../route.ts';
 import { brief, number, t } from '../text/index.ts';
+import { hasAll, wordsOf } from '../text/search.ts';
 import { chatMenu } from './menu.ts';
 import { typingIn } from './typing.ts';
 
@@ -42,9 +43,9 @@ export function Chats() {
   const chosen = useSignal<Exclude<Place, 'hidden'>>('chats');
   const sizes = { chats: chats.value.length, archive: archived.value.length, requests: requests.value.length + invitations.value.length };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
-  const words = sought.value.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = wordsOf(sought.value);
   const from = words.length ? [...chats.value, ...archived.value] : { chats: chats.value, archive: archived.value, requests: requests.value }[place];
-  const shown = from.filter(kinds[kind.value]).filter((d) => words.every((w) => titleOf(d).toLowerCase().includes(w)));
+  const shown = from.filter(kinds[kind.value]).filter((d) => hasAll(titleOf(d), words));
   const toArchive = place === 'chats' && !words.length && kind.value === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>

@@ -10,6 +10,7 @@ import { Icon } from '../look/icons.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { t } from '../text/all.ts';
+import { hasAll, wordsOf } from '../text/search.ts';
 import { acquaintances, meetPeople } from './acquaintances.ts';
 
 interface Picked {
@@ -51,8 +52,8 @@ export const picking = ({ title, action, done, without, back, one }: Picking) =>
 export function Pick({ chosen, sought, hint, done, without = [], one, children }: Picked) {
   useEffect(() => void meetPeople(), []);
   const found = useFound(sought.value);
-  const words = sought.value.toLowerCase().split(/[\s@]+/).filter(Boolean);
-  const matches = (p: Person) => words.every((w) => `${nameOf(p)} ${p.username ?? ''}`.toLowerCase().includes(w));
+  const words = wordsOf(sought.value);
+  const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const known = acquaintances.value.filter((id) => matches(person(id)));
   const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
   const toggle = (id: string) => {

@@ -10,14 +10,15 @@ import { Icon } from '../look/icons.tsx';
 import { closeSheet, Sheet } from '../look/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import { t } from '../text/all.ts';
+import { hasAll, wordsOf } from '../text/search.ts';
 import { may } from './actions.tsx';
 import { stopChoosing } from './chosen.ts';
 
 export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
   const sought = useSignal('');
   const to = useSignal<readonly number[]>([]);
-  const words = sought.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const shown = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && words.every((w) => titleOf(d).toLowerCase().includes(w)));
+  const words = wordsOf(sought.value);
+  const shown = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && hasAll(titleOf(d), words));
   const toggle = (id: number) => { to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id]; };
   const keys = (e: KeyboardEvent) => {
     toList(e);

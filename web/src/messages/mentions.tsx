@@ -8,6 +8,7 @@ import { each } from '../store/each.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { PersonFace } from '../look/face.tsx';
 import { t } from '../text/index.ts';
+import { plain } from '../text/search.ts';
 import { asked, mention, type Written } from './marks.ts';
 
 /** Of a larger group the first ones are offered: the server does not search members. */
@@ -30,9 +31,9 @@ const shown = 6;
 
 /** matching are the people of whom a name, or the username, begins with what was written. */
 export function matching(people: readonly Person[], begun: string): Person[] {
-  const word = begun.toLowerCase();
+  const word = plain(begun);
   const names = (p: Person) => [p.username ?? '', ...nameOf(p).split(' ')];
-  return people.filter((p) => names(p).some((name) => name.toLowerCase().startsWith(word))).slice(0, shown);
+  return people.filter((p) => names(p).some((name) => plain(name).startsWith(word))).slice(0, shown);
 }
 
 /** calledBy is a person's first name, or all of it where others have the same. */

@@ -20,6 +20,7 @@ import { useFollowed, whetherThere } from '../profiles/presence.ts';
 import { go, route, toPerson } from '../route.ts';
 import { nameOf, person, type Person } from '../store/state.ts';
 import { language, t } from '../text/all.ts';
+import { hasAll, wordsOf } from '../text/search.ts';
 import { contacts } from './contacts.ts';
 import { friends } from './friends.ts';
 import { asking } from './pending.ts';
@@ -50,10 +51,10 @@ function List({ who }: { who: string }) {
   const requests = asking();
   const asked = useSignal(false);
   const inRequests = asked.value && requests.length > 0;
-  const words = sought.value.toLowerCase().split(/[\s@]+/).filter(Boolean);
+  const words = wordsOf(sought.value);
   const known = [...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value))].map(person);
   const shown = known.filter((p) => !p.gone).filter(kinds[kind.value])
-    .filter((p) => words.every((w) => `${nameOf(p)} ${p.username ?? ''}`.toLowerCase().includes(w)))
+    .filter((p) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words))
     .sort((a, b) => nameOf(a).localeCompare(nameOf(b), language.value));
   return (
     <section class="side" aria-label={t.people}>
