@@ -74,9 +74,10 @@ story('who is invited to a group by a stranger finds it among the requests, and 
 
 story('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
   const server = await Server.start(...['ask_age=true', 'least_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`));
-  const context = await shared.browser.newContext({ locale: 'en' });
+  const pages = [];
   const born = async (id, years) => {
-    const page = await context.newPage();
+    const page = await shared.browser.newPage({ locale: 'en' });
+    pages.push(page);
     await page.goto(`http://127.0.0.1:${server.port}/#token=${server.token(id, id)}`);
     await page.getByLabel('Date of birth').fill(`${new Date().getFullYear() - years}-01-01`);
     await page.getByRole('button', { name: 'Continue' }).click();
@@ -88,6 +89,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     const [ann, kid] = [await born('ann', 40), await born('kid', 12)];
     for (const page of [ann, kid]) {
       await page.getByRole('heading', { name: 'What is stored' }).waitFor();
+      await page.getByRole('button', { name: 'Delete account' }).waitFor(); // For whoever does not agree.
       await page.getByRole('button', { name: 'Accept' }).click();
     }
     await begun(ann);
@@ -109,7 +111,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await kid.getByRole('button', { name: 'They have allowed it' }).click();
     await begun(kid);
   } finally {
-    await context.close();
+    await Promise.all(pages.map((page) => page.close()));
     await server.stop();
   }
 });

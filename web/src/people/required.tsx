@@ -44,7 +44,7 @@ export function Required() {
   const step = now.value;
   return (
     <>
-      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p><CopyByDoor fails={(why) => { refused.value = why; }} /></>}
+      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p></>}
       {step?.is === 'KEEP_ACCOUNT' && <>
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
@@ -57,6 +57,7 @@ export function Required() {
         <p class="code">{step.code}</p><p class="small soft">{say.codeUntil(moment(step.until))}</p>
         <button class="button main" onClick={() => location.reload()}>{say.wasAllowed}</button>
       </>}
+      {step && step.is !== 'KEEP_ACCOUNT' && <CopyByDoor fails={(why) => { refused.value = why; }} />}
       <p class="small wrong" role="alert">{refused.value}</p>
       <button class="button plain" onClick={signOut}>{t.signOut}</button>
     </>
