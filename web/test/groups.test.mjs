@@ -151,3 +151,14 @@ story('a search for a username finds nobody else', async (world) => {
   await sheet.getByRole('checkbox', { name: 'Bob' }).waitFor();
   await until(1, () => sheet.getByRole('checkbox').count());
 });
+
+story('somebody who writes and leaves can be kept out', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const conversation_id = await world.group('Choir', ann, bob);
+  await bob.says(conversation_id, 'buy this');
+  await bob.call('Groups.Leave', { conversation_id });
+  await ann.opens('Choir');
+  await ann.chooses('Remove the author', 'buy this');
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+  await until(true, async () => JSON.stringify(await ann.call('Groups.Bans', { conversation_id })).includes(bob.id));
+});

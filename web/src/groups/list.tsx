@@ -83,13 +83,17 @@ function memberMenu(event: globalThis.Event, d: Dialog, m: GroupMember, happens:
     happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
     post('Groups.SetRole', { conversation_id, user_id, role }).catch(() => happens({ type: 'RoleChanged', body: { user_id, role: m.role } } as Event));
   };
-  const remove = () => {
-    happens({ type: 'MemberRemoved', body: { user_id } } as Event);
-    post('Groups.Remove', { conversation_id, user_id }).catch(() => happens({ type: 'MemberJoined', body: { user_id } } as Event));
-  };
   openMenu(event, t.whatToDoWith(name), [
     owner && (m.role === 'ADMIN' ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') } : { icon: 'key', name: t.makeAdmin, act: () => appoint('ADMIN') }),
     owner && { icon: 'flag', name: t.makeOwner, act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')) },
-    { icon: 'out', name: t.remove, bad: true, act: () => confirm(t.removeAsk(name), t.removeSays, t.remove, remove) },
+    { icon: 'out', name: t.remove, bad: true, act: () => askRemove(conversation_id, user_id, happens) },
   ]);
+}
+
+/** askRemove also works for somebody who has left, and keeps them out. A list of members shows at once what happens. */
+export function askRemove(conversation_id: number, user_id: string, happens?: (event: Event) => void) {
+  confirm(t.removeAsk(nameOf(person(user_id))), t.removeSays, t.remove, () => {
+    happens?.({ type: 'MemberRemoved', body: { user_id } } as Event);
+    post('Groups.Remove', { conversation_id, user_id }).catch(() => happens?.({ type: 'MemberJoined', body: { user_id } } as Event));
+  });
 }

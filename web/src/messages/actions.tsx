@@ -51,6 +51,9 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },
     hasReactions(conversation, seq) && { icon: 'smile', name: t.who.reactions, act: () => void openWho('reactions', d, message) },
     { icon: 'check', name: t.select, act: () => choose(conversation, message) },
+    !mine && message.by && d.info?.type === 'GROUP' && isAdmin(d) && {
+      icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/list.tsx')).askRemove(conversation, message.by!),
+    },
     { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
     (mine || isAdmin(d)) && {
       icon: 'bin', name: t.deleteForAll, bad: true,

@@ -103,6 +103,7 @@ export const en = {
   messageMenu: 'What to do with this message',
   reply: 'Reply',
   edit: 'Edit',
+  removeAuthor: 'Remove the author',
   deleteForMe: 'Delete for me',
   deleteForAll: 'Delete for everyone',
   deleteForAllAsk: 'Delete for everyone?',

@@ -94,6 +94,7 @@ export const ru: Text = {
   messageMenu: 'Действия с сообщением',
   reply: 'Ответить',
   edit: 'Изменить',
+  removeAuthor: 'Удалить автора из группы',
   deleteForMe: 'Удалить у меня',
   deleteForAll: 'Удалить у всех',
   deleteForAllAsk: 'Удалить у всех?',

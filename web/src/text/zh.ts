@@ -94,6 +94,7 @@ export const zh: Text = {
   messageMenu: '消息操作',
   reply: '回复',
   edit: '编辑',
+  removeAuthor: '移出发送者',
   deleteForMe: '仅为我删除',
   deleteForAll: '为所有人删除',
   deleteForAllAsk: '为所有人删除？',
