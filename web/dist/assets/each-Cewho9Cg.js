@@ -1,1 +1,0 @@
-import{s as e}from"./preload-helper-CMi_nCNK.js";function t(t){let n=new Map;return Object.assign(r=>{let i=n.get(r);return i||n.set(r,i=e(t)),i},{all:()=>n.entries()})}export{t};

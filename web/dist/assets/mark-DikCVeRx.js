@@ -1,1 +1,0 @@
-import{b as e,r as t,t as n}from"./icons-CnQlDYQo.js";var r={VERIFIED:`verified`,STAFF:`staff`,SCAM:`warn`,FAKE:`warn`};function i({of:i}){let a=i?.mark;return a?t(`span`,{class:r[a]===`warn`?`mark bad`:`mark`,title:e.marks[a],children:[t(n,{name:r[a],small:!0}),t(`span`,{class:`sr`,children:e.marks[a]})]}):null}export{i as t};

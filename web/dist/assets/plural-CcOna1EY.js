@@ -1,1 +1,0 @@
-function e(e,t){let n=new Intl.PluralRules(e);return r=>(t[n.select(r)]??t.other).replace(`#`,r.toLocaleString(e))}var t=(t,n,r)=>e(`ru`,{one:t,few:n,many:r,other:n}),n=t=>e(`zh`,{other:t});export{e as n,t as r,n as t};

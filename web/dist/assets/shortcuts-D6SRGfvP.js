@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-BHQt0LHh.js";
