@@ -78,6 +78,8 @@ story('after days away two tabs show what there is, with the right counts', asyn
     assert.equal(await ann.row('Leaving').count(), 0);
   }
   await ann.opens('Friend30.');
+  await ann.row('Friend30.').getByText('29 unread').waitFor({ state: 'detached' });
+  await ann.page.getByRole('button', { name: /new message/ }).click(); // Half of them are below the screen.
   await ann.sees('f-29');
   ann.page = other; // Reading in one tab counts in the other.
   await ann.page.getByRole('navigation', { name: 'Kith' }).getByRole('link', { name: `Chats 29 unread` }).waitFor();
