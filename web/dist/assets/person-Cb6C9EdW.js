@@ -1,0 +1,1 @@
+export{t as Person}from"./person-B_3nwwj8.js";
