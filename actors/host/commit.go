@@ -71,8 +71,9 @@ func (c *Core) Take() *Group {
 	if !ok {
 		g = &Group{}
 	}
-	for ; dirty != 0; dirty &= dirty - 1 {
-		shardOf := bits.TrailingZeros64(dirty)
+	first := c.firstShard
+	for dirty = bits.RotateLeft64(dirty, -first); dirty != 0; dirty &= dirty - 1 {
+		shardOf := (first + bits.TrailingZeros64(dirty)) % 64
 		s := &c.shards[shardOf]
 		s.mu.Lock()
 		taken := g.add(s.queue)
@@ -82,6 +83,9 @@ func (c *Core) Take() *Group {
 			s.queue = nil
 		}
 		s.mu.Unlock()
+		if taken > 0 && g.bytes >= maxGroupBytes {
+			c.firstShard = shardOf + 1 // Otherwise a busy shard could fill every group.
+		}
 		if left > 0 {
 			c.dirty.Or(1 << shardOf) // For the next group.
 		}

@@ -3,6 +3,8 @@ package host
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"kith/actors/entity"
@@ -247,5 +249,24 @@ func TestAGroupHoldsWhatCameWhileTheLastOneSynced(t *testing.T) {
 	}
 	if n.wakes == 0 || n.wakes > 100 {
 		t.Errorf("%d wake-ups", n.wakes)
+	}
+}
+
+func TestABusyShardDoesNotKeepALaterOneFromCommitting(t *testing.T) {
+	n := newNode(t)
+	busy, calm := uint64(1), uint64(2)
+	if n.call(&DoRequest{CounterId: busy}).To.Shard() > n.call(&DoRequest{CounterId: calm}).To.Shard() {
+		busy, calm = calm, busy
+	}
+	n.submit("calm", calm, Say("x"))
+	for range 5 {
+		for range maxGroupBytes/(24<<10) + 1 {
+			n.submit("busy", busy, Say(strings.Repeat("x", 24<<10)))
+		}
+		n.run()
+		n.commit()
+	}
+	if !slices.Contains(n.heard, "calm") {
+		t.Error("the oldest call has no reply after 5 commits, want one")
 	}
 }

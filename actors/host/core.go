@@ -155,6 +155,7 @@ type Core struct {
 	bytes      atomic.Int64  // of rows that wait to become durable
 	entered    atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
 	stamp      uint64        // of the last commit; the committer's
+	firstShard int           // with which the next group begins; the committer's
 	published  atomic.Uint64 // the stamp of the last commit whose events have all been published
 	heads      heads
 	groups     sync.Pool // of *Group
