@@ -2,6 +2,7 @@ package host
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -33,19 +34,25 @@ const (
 	maxLetters   = 1000
 )
 
-// start finds the tenants whose policies have changed since their entities were last swept.
+// start finds the tenants whose policies have changed since their entities were last swept. Until the
+// sweep ends they count as swept by no policy, because it may be changed back meanwhile.
 func (s *sweeps) start(view entity.Reader) error {
 	swept, err := entity.ReadSwept(view)
 	if err != nil {
 		return fmt.Errorf("read how tenants were swept: %w", err)
 	}
-	for t, lives := range swept {
-		if policy := s.core.policies[t]; policy != nil && lives != s.core.Registry.Lives(policy) {
-			s.tenants = append(s.tenants, t)
+	c := s.core
+	var writes []entity.Write
+	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
+		t := c.numbers[name]
+		if lives, known := swept[t]; known && lives != c.Registry.Lives(c.policies[t]) {
+			s.tenants, writes = append(s.tenants, t), append(writes, entity.TenantRow(name, t, 0))
 		}
 	}
-	slices.Sort(s.tenants)
-	return nil
+	if len(writes) == 0 {
+		return nil
+	}
+	return c.Storage.Commit(writes)
 }
 
 func (s *sweeps) tick() {

@@ -57,3 +57,28 @@ func TestDeadLettersAreNotKeptForEver(t *testing.T) {
 	n.tick()
 	n.wantRows("after 30 days", 0, 0, 0)
 }
+
+func TestATimeThatIsChangedBackDuringTheSweepAppliesAgain(t *testing.T) {
+	const counters = 3 * sweptPerTick
+	n := newNode(t)
+	for counter := range uint64(counters) {
+		n.submit("ann", counter+1, Say("x"), Note(1), Note(1))
+	}
+	n.settle()
+	n.keepChanges(300 * aDay) // A mistake.
+	n.tick()
+	n.keepChanges(30 * aDay)
+	for range 40 {
+		n.pass(aDay)
+		n.tick()
+	}
+	late := 0
+	for counter := range uint64(counters) {
+		if len(n.numbers(counter+1, Log())) != 2 {
+			late++
+		}
+	}
+	if late != 0 {
+		t.Errorf("%d logs have changes of 40 days, want none", late)
+	}
+}
