@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -30,16 +31,7 @@ func (w *writer) chat(ref entity.Ref) error {
 	b := w.newBook(fmt.Sprintf("chats/%d/", ref.ID), c.Title)
 	b.data.ConversationID = ref.ID
 	for after, more := uint64(0), true; more; {
-		var page *pb.HistoryResponse
-		protected := false
-		err := w.Source(func(v *entity.View) {
-			page, _ = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{ // Refused if they may not read the conversation.
-				ConversationId: ref.ID, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
-			})
-			_, refused := entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: ref.ID, Seqs: []uint64{after + 1}})
-			no := entity.Public(refused)
-			protected = no != nil && no.Code == entity.Denied // There is no other reason for this code.
-		})
+		page, protected, err := w.history(ref.ID, after)
 		if err == nil {
 			err = w.meet(authors(page.GetEvents())...)
 		}
@@ -69,6 +61,27 @@ func (w *writer) chat(ref entity.Ref) error {
 		w.chats = append(w.chats, c)
 	}
 	return b.close()
+}
+
+// history reads a page of a conversation. There is none if the person may not read it.
+func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected bool, err error) {
+	var unread, unlent error
+	err = w.Source(func(v *entity.View) {
+		page, unread = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{
+			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
+		})
+		_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{after + 1}})
+	})
+	protected = unlent != nil && entity.Public(unlent).Code == entity.Denied // There is no other reason for this code.
+	return page, protected, cmp.Or(err, damage(unread), damage(unlent))
+}
+
+// damage returns the error of a query if it could not read its rows, and nil for a refusal.
+func damage(err error) error {
+	if err != nil && entity.Public(err).Code == entity.Damaged {
+		return err
+	}
+	return nil
 }
 
 // withhold leaves out what others wrote in a protected conversation, whose messages must stay there.
