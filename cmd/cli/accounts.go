@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 
-	"kith/gateway/auth"
 	"kith/gateway/signin"
 )
 
@@ -62,7 +61,7 @@ func (n *node) setAccounts(config Config) error {
 		if !served || !n.config.hasAccounts(name) {
 			continue
 		}
-		key, err := auth.ReadOwnKey(auth.OwnKeyPath(n.config.DataDir, name))
+		key, err := n.config.ownKey(name)
 		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
 		if errs = append(errs, err, unread); err == nil && unread == nil {
 			n.desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.signInURL})

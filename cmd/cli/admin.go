@@ -122,7 +122,7 @@ func (o operator) Backup(name string) (string, error) {
 		return "", entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
 	}
 	began := time.Now()
-	if err := errors.Join(o.erased.create(), o.db.Checkpoint(dir)); err != nil {
+	if err := errors.Join(o.erased.update(), o.db.Checkpoint(dir)); err != nil {
 		return "", err
 	}
 	o.console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))

@@ -2,22 +2,16 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/storage"
 )
-
-// storeFolder is the folder of the store in a data folder.
-const storeFolder = "store"
 
 // BackupCmd makes a running server copy its store.
 type BackupCmd struct {
@@ -78,7 +72,9 @@ is readable of a damaged store.
 
 A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
 and restore there, or copy them to DEST/keys. Otherwise the server creates new keys, and all tokens that it has
-issued become invalid.`
+issued become invalid.
+
+` + undone
 }
 
 // Run restores.
@@ -100,49 +96,59 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	if err := mayRestore(c.Dest); err != nil {
 		return err
 	}
-	if c.Salvage {
-		return c.salvage(from, out, terminal)
-	}
-	if !c.NoVerify {
-		report, err := verify(from, terminal, func(entity.Problem, int) error { return nil }, 1)
-		if err != nil {
+	if !c.NoVerify && !c.Salvage {
+		if err := c.verify(from, terminal); err != nil {
 			return err
 		}
-		if !report.OK {
-			anyway := "--no-verify restores it anyway"
-			if report.Damaged {
-				anyway = "--salvage restores what is readable"
-			}
-			return fmt.Errorf("the backup has %d problems, the first one is: %s %s; `kith verify %s` shows all, %s",
-				report.Counts.Problems, report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
-		}
+	}
+	// The list comes first: a store without it would serve erased people.
+	if err := c.restoreErased(terminal); err != nil {
+		return err
+	}
+	if c.Salvage {
+		return c.salvage(from, out, terminal)
 	}
 	to := filepath.Join(c.Dest, storeFolder)
 	far := &progress{out: terminal}
 	done, err := storage.Copy(from, to, func(so storage.Copied) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
 	far.clear()
-	if err == nil {
-		err = c.restoreErased(terminal)
-	}
 	if err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done})
 	}
-	_, err = fmt.Fprintf(out, "restored %d files, %d bytes; start the server with: kith serve --data-dir %s\n", done.Files, done.Bytes, c.Dest)
+	_, err = fmt.Fprintf(out, "restored %d files, %d bytes; start the server with: kith serve --data-dir %s\n\n%s\n", done.Files, done.Bytes, c.Dest, undone)
 	return err
+}
+
+// undone says what a restore takes back that people rely on.
+const undone = `Except for erasures, everything is as it was at the time of the backup. Devices that were signed out since are
+signed in again, old passwords and revoked server keys work, and requests to delete an account later are forgotten.
+Tell your users, and look at kith key list.`
+
+func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
+	report, err := verify(from, terminal, func(entity.Problem, int) error { return nil }, 1)
+	if err != nil || report.OK {
+		return err
+	}
+	anyway := "--no-verify restores it anyway"
+	if report.Damaged {
+		anyway = "--salvage restores what is readable"
+	}
+	return fmt.Errorf("the backup has %d problems, the first one is: %s %s; `kith verify %s` shows all, %s",
+		report.Counts.Problems, report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
 }
 
 // restoreErased brings the list of people who were erased since the backup.
 func (c *RestoreCmd) restoreErased(terminal io.Writer) error {
-	found, err := restoreErased(filepath.Clean(c.Src), c.Dest)
+	found, err := restoreErased(c.Src, c.Dest)
 	if err != nil {
 		return fmt.Errorf("restore the list of erased people: %w", err)
 	}
 	if !found {
 		fmt.Fprintf(terminal, "There is no list of erased people beside the backup. If somebody was erased since, copy %s from the old "+
-			"server's folder for backups to %s before you start the server.\n", erasedFile, Config{DataDir: c.Dest}.restoredList())
+			"server's data folder or folder for backups to %s before you start the server.\n", erasedFile, c.Dest)
 	}
 	return nil
 }
@@ -166,9 +172,6 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 		func(_ string, err error) { lost(err.Error()) },
 		func(so storage.Salvaged) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
 	far.clear()
-	if err == nil {
-		err = c.restoreErased(terminal)
-	}
 	if err != nil {
 		return err
 	}
@@ -180,24 +183,9 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 			return err
 		}
 	}
+	if len(result.Lost) > 0 {
+		fmt.Fprintln(terminal, "An erasure misses the messages to which only lost rows led. Run kith verify after the first start: it names what is left of erased people.")
+	}
 	_, err = fmt.Fprintf(out, "saved %d rows, %d bytes; start the server with: kith serve --data-dir %s\n", result.Rows, result.Bytes, c.Dest)
 	return err
-}
-
-// mayRestore returns an error if a folder has other files than a data folder without a store,
-// an interrupted restore, and the root of a new disk.
-func mayRestore(dir string) error {
-	files, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		if !slices.Contains([]string{"keys", "backups", "operator.sock", storeFolder + storage.DraftSuffix, "lost+found"}, f.Name()) {
-			return fmt.Errorf("%s is not empty, it contains %s; use another folder", dir, f.Name())
-		}
-	}
-	return nil
 }

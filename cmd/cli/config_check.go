@@ -188,16 +188,12 @@ func (f KeyFiles) Load() ([]auth.Key, error) {
 }
 
 // VerifierKeys returns the keys that verify the tokens of a tenant: the configured ones, or
-// else the one in the data folder, which is created if it does not exist.
+// else the one in the data folder, which is created at the first start.
 func (c Config) VerifierKeys(tenant string) ([]auth.Key, error) {
 	if files := c.Tenants[tenant].Keys; files.any() {
 		return files.Load()
 	}
-	path := auth.OwnKeyPath(c.DataDir, tenant)
-	if err := auth.MakeOwnKey(path); err != nil {
-		return nil, err
-	}
-	private, err := auth.ReadOwnKey(path)
+	private, err := c.ownKey(tenant)
 	if err != nil {
 		return nil, err
 	}

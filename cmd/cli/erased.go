@@ -1,16 +1,13 @@
 package cli
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -18,24 +15,28 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
-	"kith/gateway/keyfile"
 	"kith/storage"
 )
 
-// erasedFile is the list of erased people in the folder for backups. Each backup from before their
-// erasure still has them, so a server reads the list when it starts, and erases them again before it
-// serves anybody. The list has only the numbers of users, which are hashes.
-const erasedFile = "erased.txt"
-
-// An erasureList writes the list. It answers the question with which an erasure asks for its line, and
-// passes on all others.
+// An erasureList keeps both copies of the list of erased people up to date. It answers the question with
+// which an erasure asks for its line, and passes on all others.
+//
+// All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
+// asked again faster than they were answered.
 type erasureList struct {
 	host.Adviser
-	path string
-	db   *storage.DB // knows the names of tenants
-	log  *slog.Logger
+	data, backups string      // the folders with the copies
+	db            *storage.DB // knows the names of tenants
+	log           *slog.Logger
 
-	mu sync.Mutex // held while the file is written
+	applied atomic.Bool // the start is over: all people in the list are erased
+	written sync.Map    // the lines that this process has made durable, for erasures that ask again
+
+	mu      sync.Mutex   // guards the fields below
+	lines   []erased     // for the next write
+	waiting []chan error // for the next write
+	writing bool
+	failure error // of the last write
 }
 
 // Answer implements host.Adviser. The erasure goes on only when its line is durable.
@@ -48,7 +49,6 @@ func (l *erasureList) Answer(q *entity.Question, done func()) {
 	go func() { // It ends when the line is written.
 		defer done()
 		if err := l.add(q.To.Tenant, req); err != nil {
-			l.log.Error("the list of erased people cannot be written; the server tries again", "file", l.path, "error", err)
 			q.Answer(nil, entity.Errorf(entity.Overloaded, "the list beside the backups cannot be written"))
 			return
 		}
@@ -56,38 +56,30 @@ func (l *erasureList) Answer(q *entity.Question, done func()) {
 	}()
 }
 
-// add adds a line durably.
-func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) (err error) {
+// Warning returns an error if a copy may not be up to date.
+func (l *erasureList) Warning() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	tenant, err := l.tenant(t)
-	if err != nil {
-		return err
+	if l.failure == nil {
+		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(l.path), 0o700); err != nil {
-		return err
-	}
-	all, err := readErased(l.path)
-	if err != nil {
-		return err
-	}
-	f, err := os.OpenFile(l.path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	line := erased{time.UnixMilli(req.At), req.User, tenant, req.ClaimedAt}.String()
-	if _, err := f.WriteAt([]byte(line), all.size); err != nil {
-		return err
-	}
-	return errors.Join(f.Truncate(all.size+int64(len(line))), f.Sync(), syncFolder(filepath.Dir(l.path)))
+	return fmt.Errorf("%s cannot be updated, so erasures wait, and a restore could bring people back; the log says why, and kith backup tries again", erasedFile)
 }
 
-// create creates an empty list, so that one that is missing beside a backup is noticed.
-func (l *erasureList) create() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return keyfile.Make(l.path, nil)
+// add adds a line durably.
+func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
+	tenant, err := l.tenant(t)
+	if err != nil {
+		return l.report(err)
+	}
+	line := erased{req.At, req.User, tenant, req.ClaimedAt, l.store()}
+	if _, ok := l.written.Load(line); ok {
+		return nil
+	}
+	if err = l.update(line); err == nil {
+		l.written.Store(line, true)
+	}
+	return err
 }
 
 func (l *erasureList) tenant(number entity.Tenant) (string, error) {
@@ -104,122 +96,102 @@ func (l *erasureList) tenant(number entity.Tenant) (string, error) {
 	return "", fmt.Errorf("tenant %d has no name", number)
 }
 
-func syncFolder(path string) error {
-	dir, err := os.Open(path)
+// store returns what identifies the store and its backups. Several stores may share a folder for backups.
+func (l *erasureList) store() string {
+	secret := l.db.Secret()
+	return fingerprint(secret[:])
+}
+
+// update returns when each copy has these lines, and all lines of the other.
+func (l *erasureList) update(lines ...erased) error {
+	done := make(chan error, 1) // There is one result.
+	l.mu.Lock()
+	l.lines, l.waiting = append(l.lines, lines...), append(l.waiting, done)
+	if !l.writing {
+		l.writing = true
+		go l.writeAll() // It ends when nobody waits.
+	}
+	l.mu.Unlock()
+	return <-done
+}
+
+func (l *erasureList) writeAll() {
+	for {
+		l.mu.Lock()
+		lines, waiting := l.lines, l.waiting
+		l.lines, l.waiting, l.writing = nil, nil, len(waiting) > 0
+		l.mu.Unlock()
+		if len(waiting) == 0 {
+			return
+		}
+		err := l.write(lines)
+		for _, done := range waiting {
+			done <- err
+		}
+	}
+}
+
+// write reads the copies each time, because a disk may have been mounted or exchanged since.
+func (l *erasureList) write(lines []erased) error {
+	people, err := l.read()
 	if err != nil {
+		return l.report(err)
+	}
+	starting := !l.applied.Load()
+	if starting {
+		lines = slices.DeleteFunc(lines, func(e erased) bool { return slices.ContainsFunc(people, e.repeats) })
+	}
+	people = eachOnce(append(people, lines...))
+	text := formatErased(people)
+	if err := writeErased(filepath.Join(l.data, erasedFile), text); err != nil {
+		return l.report(err)
+	}
+	if starting && len(people) == 0 {
+		return nil // The folder for backups is created when it is needed.
+	}
+	if err := l.report(writeErased(filepath.Join(l.backups, erasedFile), text)); !starting {
 		return err
 	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return nil // During a recovery backups are often read-only, and the server must start.
 }
 
-// An erased is a line of the list.
-type erased struct {
-	at        time.Time
-	user      uint64 // user number
-	tenant    string
-	claimedAt int64 // identifies the account, in Unix milliseconds; 0: unknown
+func (l *erasureList) read() ([]erased, error) {
+	return readErased(append(listsIn(l.data), filepath.Join(l.backups, erasedFile))...)
 }
 
-func (e erased) String() string {
-	return fmt.Sprintf("%s %d %s %d\n", e.at.UTC().Format(time.RFC3339Nano), e.user, e.tenant, e.claimedAt)
-}
-
-// An erasedList is what a file says.
-type erasedList struct {
-	people []erased
-	size   int64 // of the complete lines: a power cut may have left a part of one, which never counted
-}
-
-// readErased reads a list. A missing one is empty.
-func readErased(path string) (all erasedList, err error) {
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return all, nil
-	}
+// report shows the result of a write to the operator, and returns it.
+func (l *erasureList) report(err error) error {
 	if err != nil {
-		return all, err
+		l.log.Error("the list of erased people cannot be written", "error", err)
 	}
-	text = text[:bytes.LastIndexByte(text, '\n')+1]
-	all.size = int64(len(text))
-	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
-		if line == "" {
-			continue
-		}
-		words := append(strings.SplitN(line, " ", 4), "0") // The fourth one may be missing.
-		if len(words) < 4 {
-			return all, fmt.Errorf("%s:%d is damaged: it must be a time, the number of a user and a tenant", path, i+1)
-		}
-		at, timeErr := time.Parse(time.RFC3339Nano, words[0])
-		user, userErr := strconv.ParseUint(words[1], 10, entity.NumberBits)
-		claimedAt, claimErr := strconv.ParseInt(words[3], 10, 64)
-		if err := errors.Join(timeErr, userErr, claimErr); err != nil {
-			return all, fmt.Errorf("%s:%d is damaged: %w", path, i+1, err)
-		}
-		all.people = append(all.people, erased{at, user, words[2], claimedAt})
-	}
-	return all, nil
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failure = err
+	return err
 }
 
-// readAllErased reads several lists, and returns each line once.
-func readAllErased(paths []string) (people []erased, err error) {
-	known := map[erased]bool{}
-	for _, path := range paths {
-		list, err := readErased(path)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range list.people {
-			if !known[e] {
-				known[e] = true
-				people = append(people, e)
-			}
-		}
-	}
-	return people, nil
-}
-
-// restoreErased writes the list of a restored data folder. It finds the lists beside a backup, and
-// those in a data folder that is restored, and adds them to the list that the new folder has. found
-// is false if there is none.
-func restoreErased(from, to string) (found bool, err error) {
-	own := Config{DataDir: to}.restoredList()
-	paths := []string{own, filepath.Join(filepath.Dir(from), erasedFile), Config{DataDir: from}.restoredList(), Config{DataDir: filepath.Dir(from)}.restoredList()}
-	people, err := readAllErased(paths)
-	if err != nil {
-		return false, err
-	}
-	var text []byte
-	for _, e := range people {
-		text = append(text, e.String()...)
-	}
-	for _, path := range paths {
-		_, err := os.Stat(path)
-		found = found || err == nil
-	}
-	if !found {
-		return false, nil
-	}
-	return true, keyfile.Replace(own, text)
-}
-
-// eraseAgain erases the people in the lists whom the store still has, because it was restored or
+// eraseAgain erases the people in the list whom the store still has, because it was restored or
 // copied from an earlier state. It returns when nothing of them is left.
-func (n *node) eraseAgain(paths ...string) error {
-	people, err := readAllErased(paths)
+func (n *node) eraseAgain() error {
+	defer n.erased.applied.Store(true)
+	people, err := n.erased.read()
 	if err != nil {
 		return err
 	}
-	begun := 0
+	_ = n.erased.update() // It is reported, and a server starts on a full disk, too.
+	store, begun := n.erased.store(), 0
 	for _, e := range people {
 		tenant, ok := n.host.Tenant(e.tenant)
-		if !ok {
-			continue // It is not configured, so nobody can see them.
+		if !ok || !e.of(store) {
+			continue // Nobody can see them here.
 		}
-		reply, err := n.call(entity.Caller{Tenant: tenant, Number: e.user}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.at.UnixMilli(), ClaimedAt: e.claimedAt})
-		if err != nil {
+		reply, err := n.call(entity.Caller{Tenant: tenant, Number: e.user}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.at, ClaimedAt: e.claimedAt})
+		switch {
+		case err != nil && entity.Public(err).Code == entity.Damaged:
+			n.log.Error("the store is damaged where an erased person was; if it is a restored one, their messages may be back", "tenant", e.tenant, "user", e.user)
+		case err != nil:
 			return fmt.Errorf("erase user %d of %s again: %w", e.user, e.tenant, err)
-		}
-		if reply.(*pb.EraseAccountResponse).Begun {
+		case reply.(*pb.EraseAccountResponse).Begun:
 			begun++
 		}
 	}

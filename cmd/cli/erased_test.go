@@ -158,20 +158,6 @@ func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
 	}
 }
 
-func TestTheListOfErasedPeopleOutlivesATornLine(t *testing.T) {
-	path := filepath.Join(t.TempDir(), erasedFile)
-	const whole = "2026-03-01T12:00:00Z 17 demo 1767225601000\n"
-	must(t, os.WriteFile(path, []byte(whole+"2026-03-02T12:0"), 0o600))
-	list, err := readErased(path)
-	if must(t, err); len(list.people) != 1 || list.size != int64(len(whole)) || list.people[0].String() != whole {
-		t.Errorf("the list is %v", list)
-	}
-	must(t, os.WriteFile(path, []byte("2026-03-01 17 demo\n"), 0o600))
-	if _, err := readErased(path); err == nil || !strings.Contains(err.Error(), erasedFile+":1 is damaged") {
-		t.Errorf("a damaged list: %v", err)
-	}
-}
-
 func TestErasingAsksAPerson(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.confide(t)

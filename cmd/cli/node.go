@@ -95,10 +95,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
-	n.db, err = storage.Open(storage.Config{
-		Dir: filepath.Join(config.DataDir, storeFolder), CacheBytes: config.Storage.CacheBytes,
-		MemTableBytes: config.Storage.MemTableBytes, MinFreeBytes: uint64(config.Storage.MinFreeBytes), Logger: log,
-	})
+	n.db, err = config.openStore(log)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +127,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if n.backups, err = config.backupDir(); err != nil {
 		return nil, err
 	}
-	n.erased = &erasureList{Adviser: n.outbound, path: filepath.Join(n.backups, erasedFile), db: n.db, log: log}
+	n.erased = &erasureList{Adviser: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
 		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},
@@ -144,9 +141,10 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
+	defer n.outbound.Defer()() // Events that wait may be of people who are erased again.
 	err = n.wire(registry, hub)
 	if err == nil {
-		err = n.eraseAgain(n.erased.path, config.restoredList())
+		err = n.eraseAgain()
 	}
 	if err != nil {
 		n.outbound.Stop(context.Background())
@@ -169,7 +167,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return fmt.Errorf("the trusted proxies: %w", err)
 	}
 	n.certs, err = certs.New(n.config.TLS, certs.Deps{
-		Dir: filepath.Join(n.config.DataDir, "certificates"), Now: n.host.Now, Log: n.log, Metrics: n.metrics,
+		Dir: filepath.Join(n.config.DataDir, certificatesFolder), Now: n.host.Now, Log: n.log, Metrics: n.metrics,
 	})
 	if err != nil {
 		return fmt.Errorf("the certificates: %w", err)
@@ -286,6 +284,7 @@ func (n *node) checks() []httpapi.Check {
 			return errors.New("the machine's clock has jumped and is not used: see `kith clock`, and correct or accept it")
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
+		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
 	}
 }
 
@@ -392,16 +391,13 @@ const spareFiles = 500
 
 // operatorSocket returns the absolute path of the operator's socket.
 func (c Config) operatorSocket() (string, error) {
-	return filepath.Abs(cmp.Or(c.Operator.Socket, filepath.Join(c.DataDir, "operator.sock")))
+	return filepath.Abs(cmp.Or(c.Operator.Socket, filepath.Join(c.DataDir, socketFile)))
 }
 
 // backupDir returns the absolute path of the folder for backups.
 func (c Config) backupDir() (string, error) {
-	return filepath.Abs(cmp.Or(c.Operator.BackupDir, filepath.Join(c.DataDir, "backups")))
+	return filepath.Abs(cmp.Or(c.Operator.BackupDir, filepath.Join(c.DataDir, backupsFolder)))
 }
-
-// restoredList returns the path of the list of erased people that kith restore writes.
-func (c Config) restoredList() string { return filepath.Join(c.DataDir, "backups", erasedFile) }
 
 // http returns the address for HTTP.
 func (l Listen) http() string { return cmp.Or(l.HTTP, l.WS) }

@@ -199,7 +199,7 @@ func (n *node) authTenant(config Config, name string) (auth.Tenant, error) {
 	keys, err := config.VerifierKeys(name)
 	if err == nil && n.config.hasAccounts(name) {
 		var private ed25519.PrivateKey
-		if private, err = auth.ReadOwnKey(auth.OwnKeyPath(config.DataDir, name)); err == nil {
+		if private, err = config.ownKey(name); err == nil {
 			keys = append(keys, auth.AccessKey(private))
 		}
 	}

@@ -32,9 +32,16 @@ func spoiled(t *testing.T) (dir string, bad, good json.Number) {
 		s.say(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
 	}
 	s.say(t, "bob", good, "hello")
+	s.spoil(t)
+	return dir, bad, good
+}
+
+// spoil stops a server, and damages a block in the middle of its store.
+func (s *served) spoil(t *testing.T) {
+	t.Helper()
 	s.end(t)
-	serve(t, dir).end(t) // Which writes the log into a table.
-	tables, err := filepath.Glob(filepath.Join(dir, storeFolder, "*.sst"))
+	serve(t, s.dir).end(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
 	must(t, err)
 	var largest []byte
 	var name string
@@ -47,7 +54,6 @@ func spoiled(t *testing.T) (dir string, bad, good json.Number) {
 	}
 	largest[len(largest)/2] ^= 1
 	must(t, os.WriteFile(name, largest, 0o600))
-	return dir, bad, good
 }
 
 // One bad block: who reads it gets an error, everybody else goes on, the operator

@@ -27,18 +27,32 @@ type served struct {
 // serve starts a node, which ends with the test.
 func serve(t testing.TB, dir string, settings ...string) *served {
 	t.Helper()
+	s, err := tryToServe(t, dir, settings...)
+	must(t, err)
+	return s
+}
+
+// tryToServe is serve for a data folder that may be refused.
+func tryToServe(t testing.TB, dir string, settings ...string) (*served, error) {
+	t.Helper()
+	var environ []string // Secrets are refused in flags.
+	if strings.Contains(strings.Join(settings, " "), "tenants.demo.webhook.url=") {
+		environ = []string{"KITH_TENANTS__DEMO__WEBHOOK__SECRET=whsec_" + strings.Repeat("c2VjcmV0", 6)}
+	}
 	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
 		"tenants.demo.profile=bench",
-	}, settings...)}, nil)
+	}, settings...)}, environ)
 	must(t, err)
 	n, err := newNode(c, slog.New(slog.DiscardHandler), false)
-	must(t, err)
+	if err != nil {
+		return nil, err
+	}
 	must(t, n.start())
 	s := &served{n, dir}
 	t.Cleanup(func() { s.end(t) })
-	return s
+	return s, nil
 }
 
 // end ends the node as an operator does, once.

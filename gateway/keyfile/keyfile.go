@@ -15,6 +15,9 @@ import (
 // has 150 KB.
 const MaxBytes = 1 << 20
 
+// DraftPrefix begins the name of a file that is being written. A power cut may leave one.
+const DraftPrefix = ".new-"
+
 // others are the permissions of everybody except the file's owner.
 const others fs.FileMode = 0o077
 
@@ -95,9 +98,9 @@ func Replace(path string, text []byte) error {
 // with mode 0600.
 func draft(dir string, text []byte) (string, error) {
 	if err := makeFolder(dir); err != nil {
-		return "", fmt.Errorf("make the folder for keys: %w", err)
+		return "", fmt.Errorf("make the folder: %w", err)
 	}
-	f, err := os.CreateTemp(dir, ".new-*")
+	f, err := os.CreateTemp(dir, DraftPrefix)
 	if err != nil {
 		return "", err
 	}

@@ -89,6 +89,7 @@ type Worker struct {
 	endpoints map[string]*endpoint
 	node      Node // nil before Serve
 	stopped   bool
+	deferred  bool // events wait; messages are checked
 	lines     map[entity.Tenant]*line
 	turns     []*line // lines that may start an attempt; the next one comes first
 	inFlight  int
@@ -217,6 +218,19 @@ func (w *Worker) Serve(node Node) error {
 	return nil
 }
 
+// Defer makes events wait until deliver is called. Messages are still checked.
+func (w *Worker) Defer() (deliver func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.deferred = true
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.deferred = false
+		w.dispatch()
+	}
+}
+
 // Handle queues one attempt to deliver an event and returns at once. done is called on another
 // goroutine, with nil if the event is delivered or is not wanted any more.
 func (w *Worker) Handle(e entity.Entry, done func(error)) {
@@ -287,7 +301,7 @@ func (w *Worker) ready(l *line) bool {
 
 // dispatch starts attempts up to the limit. Tenants take turns. w.mu is held.
 func (w *Worker) dispatch() {
-	for w.node != nil && !w.stopped && w.inFlight < w.maxInFlight && len(w.turns) > 0 {
+	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.turns) > 0 {
 		l := w.turns[0]
 		w.turns = w.turns[1:]
 		if l.listed = false; !w.ready(l) {

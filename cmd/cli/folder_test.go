@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/gateway/auth"
+)
+
+func TestABackupIsRestoredInPlace(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.RemoveAll(filepath.Join(p.dir, storeFolder)))
+	must(t, os.Mkdir(filepath.Join(p.dir, "certificates"), 0o700))
+	must(t, os.WriteFile(filepath.Join(p.dir, ".new-17"), nil, 0o600)) // A power cut has left it.
+	staysErased(t, p.backup, p.dir)
+}
+
+func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
+	dir := t.TempDir()
+	serve(t, dir).end(t)
+	must(t, os.RemoveAll(filepath.Join(dir, storeFolder)))
+	if _, err := tryToServe(t, dir); err == nil || !strings.Contains(err.Error(), "kith restore") {
+		t.Errorf("the start: %v, want a refusal that says what to do", err)
+	}
+}
+
+func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
+	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": auth.MakeOwnKey} {
+		t.Run(name, func(t *testing.T) {
+			s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+			key, fingerprint := auth.OwnKeyPath(s.dir, "demo"), filepath.Join(s.dir, "fingerprints", "demo")
+			must(t, os.Remove(key))
+			must(t, replace(key))
+			if s.reload(); !s.reloadFailed.Load() {
+				t.Error("a reload has accepted it")
+			}
+			s.end(t)
+			if _, err := tryToServe(t, s.dir); err == nil || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), fingerprint) {
+				t.Fatalf("the start: %v, want a refusal that names both files", err)
+			}
+			must(t, os.Remove(fingerprint))
+			serve(t, s.dir).direct(t)
+		})
+	}
+}
