@@ -18,6 +18,7 @@ import (
 	"kith/actors/entity"
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
+	"kith/gateway/keyfile"
 	"kith/gateway/monitor"
 )
 
@@ -115,19 +116,45 @@ func (o operator) Backup(name string) (string, error) {
 	if filepath.Dir(dir) != folder || dir == folder {
 		return "", entity.Errorf(entity.Denied, "backups are only written to %s; use a name in that folder, or set another one in operator.backup_dir", folder)
 	}
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return "", fmt.Errorf("create the folder for backups: %w", err)
+	if strings.HasSuffix(dir, unfinished) {
+		return "", entity.Errorf(entity.Invalid, "the name of a backup must not end with %s", unfinished)
 	}
 	if _, err := os.Lstat(dir); err == nil {
 		return "", entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
 	}
 	began := time.Now()
-	if err := errors.Join(o.erased.update(), o.db.Checkpoint(dir)); err != nil {
+	err := errors.Join(o.checkpoint(dir), o.erased.update())
+	if o.backupFailed.Store(err != nil); err != nil {
+		o.log.Error("a backup has failed", "dir", dir, "error", err)
 		return "", err
 	}
 	o.console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
 	o.log.Info("backed up", "dir", dir, "took", time.Since(began))
 	return dir, nil
+}
+
+// unfinished ends the name of a backup while it is written.
+const unfinished = ".unfinished"
+
+// checkpoint writes a backup, which gets its name when it is complete. It first deletes what crashes have
+// left of others, because that has people's data.
+func (o operator) checkpoint(dir string) error {
+	if err := os.MkdirAll(o.backups, 0o700); err != nil {
+		return fmt.Errorf("create the folder for backups: %w", err)
+	}
+	files, err := os.ReadDir(o.backups)
+	for _, f := range files {
+		if strings.HasSuffix(f.Name(), unfinished) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(o.backups, f.Name())))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("delete unfinished backups: %w", err)
+	}
+	if err := o.db.Checkpoint(dir + unfinished); err != nil {
+		return errors.Join(err, os.RemoveAll(dir+unfinished))
+	}
+	return errors.Join(os.Rename(dir+unfinished, dir), keyfile.SyncFolder(o.backups))
 }
 
 // DeadLetters implements httpapi.Admin.

@@ -319,3 +319,19 @@ func TestTheVersionSaysWhatReadsTheStore(t *testing.T) {
 		t.Errorf("printed %s", line.String())
 	}
 }
+
+func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
+	backups, mount := unmounted(t)
+	s := serve(t, t.TempDir(), "operator.backup_dir="+backups)
+	backup := &BackupCmd{AdminFlags: s.admin(), Name: "now"}
+	if err := backup.run(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.notices()), "backup has failed") {
+		t.Errorf("the error is %v and the notices are %v, want both", err, s.notices())
+	}
+	mount()
+	cut := filepath.Join(backups, "yesterday.unfinished")
+	must(t, os.Mkdir(cut, 0o700))
+	must(t, backup.run(io.Discard))
+	if _, err := os.Stat(cut); err == nil || len(s.notices()) > 0 {
+		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.notices())
+	}
+}

@@ -98,6 +98,9 @@ func (n *node) notices() (all []monitor.Notice) {
 			all = append(all, monitor.Notice{What: "The check “" + check.Name + "” fails", Why: "It says: " + err.Error() + ".", Page: "log"})
 		}
 	}
+	if n.backupFailed.Load() {
+		all = append(all, monitor.Notice{What: "The last backup has failed", Why: "The log says why.", Page: "log"})
+	}
 	if n.reloadFailed.Load() {
 		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "They had an error at the last SIGHUP. The log names them.", Page: "configuration"})
 	}

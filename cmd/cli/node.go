@@ -63,6 +63,8 @@ type node struct {
 	backingUp sync.Mutex // held while a backup is made
 	erased    *erasureList
 
+	backupFailed atomic.Bool // the last one
+
 	keys    *auth.Verifier
 	certs   *certs.Source
 	hangups hangups

@@ -78,7 +78,7 @@ func Make(path string, text []byte) error {
 	if errors.Is(err, fs.ErrExist) {
 		err = nil
 	}
-	return errors.Join(err, os.Remove(temporary), syncFolder(filepath.Dir(path)))
+	return errors.Join(err, os.Remove(temporary), SyncFolder(filepath.Dir(path)))
 }
 
 // Replace does the same as Make, but replaces an existing file. After a power cut the file
@@ -91,7 +91,7 @@ func Replace(path string, text []byte) error {
 	if err := os.Rename(temporary, path); err != nil {
 		return errors.Join(err, os.Remove(temporary))
 	}
-	return syncFolder(filepath.Dir(path))
+	return SyncFolder(filepath.Dir(path))
 }
 
 // draft writes text durably to a new temporary file in dir. os.CreateTemp creates the file
@@ -126,11 +126,11 @@ func makeFolder(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return syncFolder(above)
+	return SyncFolder(above)
 }
 
-// syncFolder makes changes to the names in dir durable.
-func syncFolder(dir string) error {
+// SyncFolder makes changes to the names in dir durable.
+func SyncFolder(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
