@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -91,7 +92,8 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		reread: func() (Config, error) { return config, nil }, latest: config,
 	}
 	n.pause = n.linger
-	n.hangups.listen() // First, because until then the signal would end the process.
+	n.hangups.listen()             // First, because until then the signal would end the process.
+	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
 	n.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry, err := newRegistry()
 	if err != nil {
