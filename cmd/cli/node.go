@@ -51,7 +51,7 @@ type node struct {
 	internal   *httpapi.Internal
 	console    *console.Console
 	logged     *monitor.Log
-	monitoring sync.WaitGroup
+	background sync.WaitGroup // goroutines that end with draining
 
 	ops       net.Listener
 	operator  net.Listener  // the operator's socket
@@ -308,9 +308,12 @@ func (n *node) start() error {
 	n.serve("the operator's socket", func() error { return n.internal.ServeOperator(n.operator) })
 	select {
 	case <-n.socket.Started():
+		if err := n.reserveLocalhost(); err != nil {
+			return err
+		}
 		go n.certify() // Until the node is stopped.
 		n.console.Monitor.Mark(monitor.Start, version, 0)
-		n.monitoring.Go(func() { n.console.Monitor.Run(n.draining) })
+		n.background.Go(func() { n.console.Monitor.Run(n.draining) })
 		return nil
 	case err := <-n.failed:
 		if errors.Is(err, syscall.EACCES) {
@@ -380,7 +383,7 @@ func (n *node) stop(ctx context.Context) error {
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
 	n.outbound.Stop(ctx) // Before the host, which stores the results of its attempts.
-	n.monitoring.Wait()
+	n.background.Wait()
 	return errors.Join(
 		closed,
 		n.host.Stop(ctx),

@@ -1,0 +1,18 @@
+package cli
+
+import (
+	"net"
+	"strings"
+	"testing"
+)
+
+func TestNobodyElseCanBeLocalhostAtThePortForSigningIn(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+	port := strings.TrimPrefix(s.signInURL(), "http://localhost:")
+	for _, host := range []string{"::1", "::"} {
+		if other, err := net.Listen("tcp6", net.JoinHostPort(host, port)); err == nil {
+			t.Errorf("another program can listen at %s", other.Addr())
+			must(t, other.Close())
+		}
+	}
+}
