@@ -71,7 +71,7 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 
 // check makes one attempt, or none while the endpoint counts as down.
 func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, error) {
-	endpoint, err := w.reach(l)
+	endpoint, err := w.reach(l, &l.checks)
 	switch {
 	case err != nil:
 		return nil, err
@@ -81,7 +81,7 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	ctx, cancel := context.WithTimeout(w.ctx, checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	w.learn(l, how, err)()
+	w.learn(l, &l.checks, how, err)()
 	return resp, err
 }
 

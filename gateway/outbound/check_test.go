@@ -68,3 +68,24 @@ func TestWhoHasNoWebhookHasNoCheck(t *testing.T) {
 		t.Errorf("there was the answer %v, want none", out.Reply)
 	}
 }
+
+func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
+	var code atomic.Int64
+	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
+	for what, fail := range map[string]func(*world){
+		"events": func(w *world) { wait(t, w.begin(1, 1)) },
+		"checks": func(w *world) { w.checked("odd") },
+	} {
+		w := serving(t, map[string]Webhook{"acme": local(server.URL)})
+		w.now = func() time.Time { return time.Unix(1, 0) }
+		w.says(1, "odd")
+		code.Store(400)
+		for range breakAfter {
+			fail(w)
+		}
+		code.Store(204)
+		if out := w.checked("hello"); out.Err != nil {
+			t.Errorf("after refused %s: %v, want an answer", what, out.Err)
+		}
+	}
+}

@@ -42,9 +42,11 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	if u, err := url.Parse(l.endpoint.url); err == nil {
 		s.Host = u.Host
 	}
-	s.Failures, s.Attempts = l.failures, append([]Attempt{}, l.attempts...)
-	if l.failures > 0 {
-		s.Error = fmt.Sprint(l.last)
+	s.Failures, s.Attempts = l.events.failures+l.checks.failures, append([]Attempt{}, l.attempts...)
+	for _, h := range []health{l.events, l.checks} {
+		if h.failures > 0 {
+			s.Error = fmt.Sprint(h.last)
+		}
 	}
 	slices.Reverse(s.Attempts)
 	return s, true
@@ -54,7 +56,8 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 func (w *Worker) Resume(t entity.Tenant) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.line(t).held = time.Time{}
+	l := w.line(t)
+	l.events.held, l.checks.held = time.Time{}, time.Time{}
 }
 
 func (w *Worker) remember(t entity.Tenant, a Attempt, err error) {

@@ -98,14 +98,20 @@ type Worker struct {
 
 // A line is the queue of one tenant. Worker.mu guards it.
 type line struct {
-	endpoint *endpoint // nil: the tenant has no webhook
-	waiting  []task
-	inFlight int
+	endpoint       *endpoint // nil: the tenant has no webhook
+	waiting        []task
+	inFlight       int
+	listed         bool      // set while the line is in Worker.turns
+	dropping       bool      // the log says that events are dropped
+	events, checks health    // apart, because an endpoint may refuse events and still check messages
+	attempts       []Attempt // the latest ones, the oldest first
+}
+
+// A health says how an endpoint has answered one kind of request.
+type health struct {
 	failures int       // consecutive; 0 after a success
-	listed   bool      // set while the line is in Worker.turns
 	held     time.Time // no attempts are made before this time
-	last     error     // the error of the last failure
-	attempts []Attempt // the latest ones, the oldest first
+	last     error     // of the last failure
 }
 
 // A task is an event to deliver, with the function that receives the outcome.
@@ -188,7 +194,7 @@ func (w *Worker) assign(tenant string, e *endpoint) error {
 		return fmt.Errorf("tenant %s has no number", tenant)
 	}
 	l := w.line(number)
-	l.endpoint, l.failures, l.held = e, 0, time.Time{}
+	l.endpoint, l.events, l.checks, l.dropping = e, health{}, health{}, false
 	wanted := map[entity.Tenant]bool{}
 	for t, l := range w.lines {
 		wanted[t] = l.endpoint != nil
@@ -296,7 +302,7 @@ func (w *Worker) list(l *line) {
 // ready reports whether a line may start an attempt. Each consecutive failure lowers
 // the number of concurrent attempts by one, down to one.
 func (w *Worker) ready(l *line) bool {
-	return len(l.waiting) > 0 && l.inFlight < max(1, w.perTenant-l.failures)
+	return len(l.waiting) > 0 && l.inFlight < max(1, w.perTenant-l.events.failures)
 }
 
 // dispatch starts attempts up to the limit. Tenants take turns. w.mu is held.
@@ -321,7 +327,7 @@ func (w *Worker) dispatch() {
 
 // perform makes an attempt and reports the outcome.
 func (w *Worker) perform(l *line, t task) {
-	endpoint, err := w.reach(l)
+	endpoint, err := w.reach(l, &l.events)
 	how := held
 	if err == nil {
 		begun := time.Now()
@@ -334,11 +340,11 @@ func (w *Worker) perform(l *line, t task) {
 
 // reach returns the endpoint of a line, or an error if no attempts are made there at
 // the moment.
-func (w *Worker) reach(l *line) (*endpoint, error) {
+func (w *Worker) reach(l *line, h *health) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.now().Before(l.held) {
-		return nil, l.last
+	if w.now().Before(h.held) {
+		return nil, h.last
 	}
 	return l.endpoint, nil
 }
@@ -346,7 +352,7 @@ func (w *Worker) reach(l *line) (*endpoint, error) {
 // ended records the outcome and starts the next attempts. To keep the log short, it
 // logs only when an endpoint starts to fail and when it has recovered.
 func (w *Worker) ended(l *line, how outcome, err error) {
-	report := w.learn(l, how, err)
+	report := w.learn(l, &l.events, how, err)
 	w.mu.Lock()
 	w.metrics.inFlight.Dec()
 	l.inFlight--
@@ -359,28 +365,33 @@ func (w *Worker) ended(l *line, how outcome, err error) {
 
 // learn updates the state of an endpoint after an outcome. It returns a function that logs the
 // change, which is to be called without w.mu.
-func (w *Worker) learn(l *line, how outcome, err error) (report func()) {
+func (w *Worker) learn(l *line, h *health, how outcome, err error) (report func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.count(l, how)
-	failures := l.failures
+	failures := h.failures
 	switch how {
 	case delivered:
-		l.failures = 0
+		h.failures = 0
 	case vanished, unconfigured, unread, interrupted, held: // These say nothing about the endpoint.
 	default:
-		l.failures++
-		l.last = err
-		if more := l.failures - breakAfter; more >= 0 {
-			l.held = w.now().Add(min(holdFirst<<min(more, 16), holdMost))
+		h.failures++
+		h.last = err
+		// A sender may be able to provoke an error, and must not switch off the checks with it.
+		down := h == &l.events || how == late || how == unreachable
+		if more := h.failures - breakAfter; more >= 0 && down {
+			h.held = w.now().Add(min(holdFirst<<min(more, 16), holdMost))
 		}
 	}
-	first, well := failures == 0 && l.failures == 1, failures > 0 && l.failures == 0
-	tenant := l.tenant()
+	first, well := failures == 0 && h.failures == 1, failures > 0 && h.failures == 0
+	tenant, drops := l.tenant(), how == unconfigured && !l.dropping
+	l.dropping = l.dropping || drops
 	return func() {
 		switch {
 		case how == unread:
 			w.config.Log.Error("an event for a webhook could not be read", "error", err)
+		case drops:
+			w.config.Log.Warn("events that waited for a webhook are dropped, because their tenant has none now")
 		case first:
 			w.config.Log.Warn("the webhook of a tenant fails; deliveries are retried", "tenant", tenant, "error", err)
 		case well:

@@ -344,3 +344,13 @@ func TestStopClosesAllConnections(t *testing.T) {
 	w.Stop(context.Background())
 	wait(t, closed)
 }
+
+func TestEventsThatAreDroppedWithTheirWebhookAreLoggedOnce(t *testing.T) {
+	w := serving(t, nil)
+	for seq := range uint64(3) {
+		wait(t, w.begin(1, seq))
+	}
+	if log := w.log.String(); strings.Count(log, "dropped") != 1 {
+		t.Errorf("the log is %q, want one warning", log)
+	}
+}
