@@ -23,6 +23,9 @@ const (
 	// maxOff is how far the machine's clock may be from the server's time to be used. Time
 	// servers correct less than this; a wrong time zone is at least as much.
 	maxOff = time.Hour
+	// maxBelieved is how far time servers may put the time ahead without an operator, because that
+	// deletes data. 90 d: whoever starts a machine that was off for longer is there to confirm it.
+	maxBelieved = 90 * 24 * time.Hour
 	// follow is how fast the server's time is adjusted: by one second in two, so that it
 	// never runs backwards.
 	follow = 2
@@ -66,8 +69,8 @@ type known struct {
 }
 
 // start sets the time, from the last commit or, if the operator has confirmed it, from the
-// machine's clock.
-func (k *timekeeper) start(clock Clock, last entity.Moment, right bool) {
+// machine's clock. It returns the same as look.
+func (k *timekeeper) start(clock Clock, last entity.Moment, right bool) (believed time.Duration) {
 	w := clock.Witness()
 	k.clock, k.boot = clock, w.Boot
 	now := &known{at: clock.Now().Round(0), elapsed: clock.Elapsed()}
@@ -80,7 +83,7 @@ func (k *timekeeper) start(clock Clock, last entity.Moment, right bool) {
 		now.at, now.guessed = last.At, true
 	}
 	k.known.Store(now)
-	k.look() // If the clock follows time servers, use it before anything gets an old time.
+	return k.look() // If the clock follows time servers, use it before anything gets an old time.
 }
 
 // now returns the server's time.
@@ -115,7 +118,7 @@ func (k *timekeeper) look() (believed time.Duration) {
 	switch {
 	case off.Abs() <= maxOff:
 		now.off, now.vouched, now.guessed = off, old.vouched || w.Synced, false
-	case w.Synced && !old.vouched:
+	case w.Synced && !old.vouched && off <= maxBelieved:
 		now.at, now.vouched, now.guessed, believed = now.at.Add(off), true, false, off
 	}
 	k.known.Store(now)
@@ -177,13 +180,17 @@ func (c *Core) AcceptClock() time.Duration {
 
 // moved is called after the time was changed. If it was set back, all timers are recalled.
 func (c *Core) moved(by time.Duration, why string) {
-	if by.Abs() > maxOff {
-		c.Log.Warn("the server's time was set to the machine's clock", "moved", by, "why", why)
-	}
+	c.logMove(by, why)
 	if by < -maxLate {
 		c.timers.recall()
 	}
 	c.beat() // So that the next start knows it.
+}
+
+func (c *Core) logMove(by time.Duration, why string) {
+	if by.Abs() > maxOff {
+		c.Log.Warn("the server's time was set to the machine's clock", "moved", by, "why", why)
+	}
 }
 
 // moment returns what a commit stores about the time.

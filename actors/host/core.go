@@ -205,7 +205,7 @@ func NewCore(cfg Config) (*Core, error) {
 	}
 	c.stamp, c.written.before = stamp, stamp
 	c.published.Store(stamp)
-	c.time.start(cfg.Clock, last, cfg.ClockRight)
+	c.logMove(c.time.start(cfg.Clock, last, cfg.ClockRight), "it follows time servers")
 	if last.Recall || last.At.Sub(c.Now()) > maxLate {
 		c.timers.recall()
 	}
