@@ -2,6 +2,9 @@ package entity
 
 import (
 	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"kith/actors/pb"
@@ -92,6 +95,32 @@ func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
 	})
 	if bad != nil {
 		err = bad
+	}
+	return err
+}
+
+// ErrNodeLost is for a store that has lost the node's own rows. Tenants would get each other's numbers,
+// and with them each other's data, and commits would get numbers that were used before.
+var ErrNodeLost = errors.New("the store has lost the names of its tenants or the number of its last commit, so no server can use it; restore a backup")
+
+// CheckNode returns ErrNodeLost if there are entities of a tenant without a name, or without a commit.
+func CheckNode(rows Reader) error {
+	stamp, _, stampErr := ReadStamp(rows)
+	known, err := ReadTenants(rows)
+	named := slices.Collect(maps.Values(known))
+	err = errors.Join(stampErr, err)
+	for shard := range uint16(Shards) {
+		prefix := binary.BigEndian.AppendUint16(nil, shard)
+		for t, more := Tenant(0), true; more && err == nil; {
+			more = false
+			err = rows.Scan(binary.BigEndian.AppendUint32(slices.Clip(prefix), uint32(t+1)), after(prefix), false, func(key, _ []byte) bool {
+				t, more = RefOfKey(key).Tenant, true
+				return false
+			})
+			if more && (stamp == 0 || !slices.Contains(named, t)) {
+				return ErrNodeLost
+			}
+		}
 	}
 	return err
 }

@@ -14,6 +14,12 @@ type Turn struct {
 	Now    time.Time // the server's time
 	Policy *Policy   // the tenant's
 
+	// Machine is the machine's clock, which may be right although the server does not use it.
+	Machine time.Time
+
+	// Restored is when the store was created or last restored, in Unix seconds. It is for Steps.
+	Restored int64
+
 	// Incarnation is the random number of the store, which changes when it is restored. It is
 	// for queries.
 	Incarnation uint64

@@ -185,3 +185,29 @@ func dueOf(k Key) Due {
 	key, _ := pb.DueKey{}.TakeFrom(k)
 	return Due{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
 }
+
+// WaitUntil is TellAt for a wait in which somebody can stop what cannot be undone. The wait begins at Latest.
+// The command calls this again, and acts only if the wait is over.
+//
+// It returns the end, which may have moved. After a restore the wait begins again, because it may have been
+// stopped since the backup. If the clock was wrong at its beginning, it ends after two waits at most.
+func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved time.Time, over bool) {
+	if again := tx.Restored().Add(wait); end.Before(again) {
+		end = again
+	}
+	if latest := tx.Latest().Add(wait); end.After(latest) {
+		end = latest
+	}
+	if over = !tx.now.Before(end); !over {
+		tx.TellAt(nil, tx.now.Add(min(end.Sub(tx.now), max(wait, time.Hour))), req) // Without a wait it must not spin.
+	}
+	return end, over
+}
+
+// Restored returns when the store was created or last restored. What people did before may be missing.
+func (tx *Tx) Restored() time.Time {
+	if at := time.Unix(tx.restored, 0); !at.After(tx.Latest()) {
+		return at
+	}
+	return time.Time{} // The clock was wrong.
+}

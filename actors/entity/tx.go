@@ -3,6 +3,7 @@ package entity
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,12 +13,14 @@ import (
 // A Tx reads and writes one entity. Either all of its writes are committed, or none.
 type Tx struct {
 	View
-	memory  *Memory
-	head    Head
-	local   map[string]*slot // rows that this Step wrote
-	order   []string         // their keys, in order of first writing
-	touched []uint32         // tables that this Step wrote
-	derived []any            // the Derived values that this Step has been charged for
+	memory   *Memory
+	head     Head
+	ahead    time.Duration    // how far Turn.Machine is after now
+	restored int64            // Turn.Restored
+	local    map[string]*slot // rows that this Step wrote
+	order    []string         // their keys, in order of first writing
+	touched  []uint32         // tables that this Step wrote
+	derived  []any            // the Derived values that this Step has been charged for
 
 	cuts []cut // ranges that this Step deletes; they are written first
 
@@ -68,7 +71,7 @@ func (m *Memory) begin(r *Registry, c *Call, turn Turn) *Tx {
 	}
 	tx.rows = tx
 	tx.events, tx.logged, tx.derived = tx.firstEvent[:0], tx.firstLogged[:0], tx.firstDerived[:0]
-	tx.answers = turn.Answers
+	tx.answers, tx.ahead, tx.restored = turn.Answers, turn.Machine.Sub(turn.Now), turn.Restored
 	return tx
 }
 

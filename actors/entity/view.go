@@ -32,6 +32,7 @@ type Viewer interface {
 	Self() Ref
 	Caller() Caller
 	Now() time.Time
+	Latest() time.Time
 	Policy() *Policy
 	Event(seq uint64) *Event
 	Reach(viewer Caller) Reach
@@ -121,4 +122,13 @@ func (v *View) charge(n int) {
 	if v.budget -= n; v.budget < 0 {
 		panic(tooMuch{"rows read"})
 	}
+}
+
+// Latest returns the latest time that it may really be. That is after Now while the machine's clock is
+// ahead and not confirmed, and Now may then jump there. A wait that protects somebody begins at Latest.
+func (v *View) Latest() time.Time {
+	if v.tx != nil {
+		return v.now.Add(max(0, v.tx.ahead))
+	}
+	return v.now.Add(max(0, v.inquiry.Machine.Sub(v.now)))
 }

@@ -97,6 +97,7 @@
 //
 // A command can also call:
 //
+//	tx.WaitUntil(tx.Latest().Add(wait), wait, req)            ends a wait that protects somebody, which no restore or wrong clock may shorten
 //	tx.TellAt(pb.PollKey{Seq: seq}.AppendTo(nil), when, req)  sends a command to its own entity at a time; it may run early; the same key replaces it
 //	tx.CancelTold(key, &pb.PollTimeOutRequest{})              cancels that command
 //	tx.Tell(entity.User(tenant, id), req)                     sends a command to another entity; it takes effect exactly once

@@ -23,7 +23,7 @@ const (
 	// maxOff is how far the machine's clock may be from the server's time to be used. Time
 	// servers correct less than this; a wrong time zone is at least as much.
 	maxOff = time.Hour
-	// maxBelieved is how far time servers may put the time ahead without an operator, because that
+	// maxBelieved is how far time servers may move the time without an operator, because that
 	// deletes data. 90 d: whoever starts a machine that was off for longer is there to confirm it.
 	maxBelieved = 90 * 24 * time.Hour
 	// follow is how fast the server's time is adjusted: by one second in two, so that it
@@ -118,7 +118,7 @@ func (k *timekeeper) look() (believed time.Duration) {
 	switch {
 	case off.Abs() <= maxOff:
 		now.off, now.vouched, now.guessed = off, old.vouched || w.Synced, false
-	case w.Synced && !old.vouched && off <= maxBelieved:
+	case w.Synced && !old.vouched && off.Abs() <= maxBelieved:
 		now.at, now.vouched, now.guessed, believed = now.at.Add(off), true, false, off
 	}
 	k.known.Store(now)

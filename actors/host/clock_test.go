@@ -109,6 +109,7 @@ func TestAStartCountsOnOrAsks(t *testing.T) {
 		"a little behind":               {off: time.Minute, wrong: -time.Hour / 2, reboots: true, behind: time.Minute},
 		"and with time servers":         {off: month, reboots: true, synced: true},
 		"and time servers, years ahead": {off: time.Minute, wrong: 60 * month, reboots: true, synced: true, behind: time.Minute, guesses: true},
+		"and time servers, years back":  {off: time.Minute, wrong: -60 * month, reboots: true, synced: true, behind: time.Minute, guesses: true},
 		"and an operator":               {off: month, reboots: true, right: true},
 		"after a reboot, a year ahead":  {off: time.Minute, wrong: 12 * month, reboots: true, behind: time.Minute, guesses: true},
 		"after a reboot, a year behind": {off: time.Minute, wrong: -12 * month, reboots: true, behind: time.Minute, guesses: true},

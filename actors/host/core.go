@@ -119,6 +119,9 @@ type Config struct {
 	// far from the time of the last commit.
 	ClockRight bool
 
+	// Restored is when the store was created or last restored, in Unix seconds.
+	Restored int64
+
 	// Observe, if set, receives every outcome before it is durable. The simulation compares
 	// it with that of its model. Writes that belong to no Step have no box and no job.
 	Observe func(b *Box, j *Job, turn entity.Turn, out *entity.Outcome)
@@ -209,7 +212,10 @@ func NewCore(cfg Config) (*Core, error) {
 	if last.Recall || last.At.Sub(c.Now()) > maxLate {
 		c.timers.recall()
 	}
-	return c, errors.Join(checkPaces(cfg.Registry), c.intern(view), c.follow(view, last), c.resume(view), c.sweeps.start(view))
+	if err := c.intern(view); err != nil {
+		return nil, err
+	}
+	return c, errors.Join(checkPaces(cfg.Registry), c.follow(view, last), c.resume(view), c.sweeps.start(view))
 }
 
 type nobody struct{}
@@ -238,8 +244,11 @@ func (c *Core) intern(view entity.Reader) error {
 		}
 		c.numbers[name], c.policies[t] = t, c.Tenants[name]
 	}
-	if len(writes) == 0 {
-		return nil
+	if len(writes) > 0 || c.stamp == 0 { // What seems new may only have been lost.
+		err = entity.CheckNode(view)
+	}
+	if err != nil || len(writes) == 0 {
+		return err
 	}
 	return c.Storage.Commit(writes)
 }

@@ -15,7 +15,7 @@ func (c *Core) query(call *entity.Call, policy *entity.Policy, done func(entity.
 		defer c.giveBack(view)
 		read := meter{Reader: view}
 		out := c.Registry.Query(&read, call, entity.Turn{
-			Now: c.Now(), Policy: policy, Online: c.Online, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+			Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Online: c.Online, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
 		})
 		c.note(call.Method.Name, &out)
 		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.rows, Bytes: read.bytes})
@@ -48,7 +48,7 @@ func (c *Core) Look(who entity.Caller, look func(v *entity.View)) *entity.Error 
 		}
 		view := c.Storage.Snapshot()
 		defer c.giveBack(view)
-		out := c.Registry.Look(view, who, entity.Turn{Now: c.Now(), Policy: policy, Incarnation: c.Storage.Incarnation()}, look)
+		out := c.Registry.Look(view, who, entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Incarnation: c.Storage.Incarnation()}, look)
 		c.note("a look at a user", &out)
 		done <- out.Err
 	})

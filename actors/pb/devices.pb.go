@@ -195,7 +195,9 @@ type ConnectDeviceRequest struct {
 	// The birth date in the token, as year * 10000 + month * 100 + day; 0: it has none.
 	BirthDate uint32 `protobuf:"varint,6,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`
 	// The phone number that the token says is verified, without the plus; 0: it has none.
-	PhoneNumber   uint64 `protobuf:"varint,7,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
+	PhoneNumber uint64 `protobuf:"varint,7,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
+	// The server issued the token itself, to a user whom it had. Such a token creates nobody.
+	OwnToken      bool `protobuf:"varint,8,opt,name=own_token,json=ownToken,proto3" json:"own_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -277,6 +279,13 @@ func (x *ConnectDeviceRequest) GetPhoneNumber() uint64 {
 		return x.PhoneNumber
 	}
 	return 0
+}
+
+func (x *ConnectDeviceRequest) GetOwnToken() bool {
+	if x != nil {
+		return x.OwnToken
+	}
+	return false
 }
 
 type ConnectDeviceResponse struct {
@@ -1194,7 +1203,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x14RequirementsResponse\x128\n" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
 	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\x12#\n" +
-	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"\xbf\x01\n" +
+	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"\xdc\x01\n" +
 	"\x14ConnectDeviceRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1203,7 +1212,8 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\tissued_at\x18\x05 \x01(\x03R\bissuedAt\x12\x1d\n" +
 	"\n" +
 	"birth_date\x18\x06 \x01(\rR\tbirthDate\x12!\n" +
-	"\fphone_number\x18\a \x01(\x04R\vphoneNumber\"y\n" +
+	"\fphone_number\x18\a \x01(\x04R\vphoneNumber\x12\x1b\n" +
+	"\town_token\x18\b \x01(\bR\bownToken\"y\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
 	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12\x1a\n" +

@@ -71,6 +71,7 @@ func (m *ConnectDeviceRequest) CloneVT() *ConnectDeviceRequest {
 	r.IssuedAt = m.IssuedAt
 	r.BirthDate = m.BirthDate
 	r.PhoneNumber = m.PhoneNumber
+	r.OwnToken = m.OwnToken
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -527,6 +528,16 @@ func (m *ConnectDeviceRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OwnToken {
+		i--
+		if m.OwnToken {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.PhoneNumber != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PhoneNumber))
@@ -1446,6 +1457,9 @@ func (m *ConnectDeviceRequest) SizeVT() (n int) {
 	if m.PhoneNumber != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PhoneNumber))
 	}
+	if m.OwnToken {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2203,6 +2217,26 @@ func (m *ConnectDeviceRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OwnToken", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OwnToken = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -187,9 +187,11 @@ func (x *CheckMessageRequest) GetSeq() uint64 {
 }
 
 type CheckMessageResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Refused       bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Shown to the sender.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
+	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Shown to the sender.
+	// Nobody was asked, because this server has too many checks or is starting or stopping.
+	Busy          bool `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +240,13 @@ func (x *CheckMessageResponse) GetReason() string {
 	return ""
 }
 
+func (x *CheckMessageResponse) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
 var File_actors_feature_webhooks_webhooks_proto protoreflect.FileDescriptor
 
 const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
@@ -252,10 +261,11 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x13CheckMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"H\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\\\n" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason2\xc2\x01\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy2\xc2\x01\n" +
 	"\bWebhooks\x12S\n" +
 	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"

@@ -105,6 +105,10 @@ type Server struct {
 	known  map[entity.Tenant][]string
 	print  printer
 
+	// Ahead is how far the machine's clock is ahead of the server's time.
+	Ahead time.Duration
+	// Restored is when the store was restored, in Unix seconds.
+	Restored int64
 	// Heard, if it is set, receives every event and every signal.
 	Heard func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
@@ -413,7 +417,7 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 }
 
 func (s *Server) turn() entity.Turn {
-	return entity.Turn{Now: s.now, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online}
+	return entity.Turn{Now: s.now, Machine: s.now.Add(s.Ahead), Restored: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online}
 }
 
 // Call runs a call, makes it durable and delivers its tells.

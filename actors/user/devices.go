@@ -38,11 +38,22 @@ func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) 
 	}
 	Devices.Delete(tx, key)
 	dead := SignedOut.Edit(tx)
-	SetDeadThrough(dead, out.DeviceId, max(tx.Now().Unix(), device.IssuedAt, DeadThrough(dead, out.DeviceId)))
+	SetDeadThrough(dead, out.DeviceId, max(IssuedThrough(tx, device), DeadThrough(dead, out.DeviceId)))
 	SignedOut.Put(tx, dead)
 	Log(tx, &pb.SecurityEntry{What: why, Detail: cmp.Or(entity.DeviceName(device.Model, device.Os), out.DeviceId)})
 	tx.Emit(out)
 	return true
+}
+
+// IssuedThrough returns the second up to which the tokens that a device has now were issued. If it or the
+// caller has shown a token from the future, their issuer goes by the machine's clock.
+func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {
+	now := tx.Now()
+	mine, _ := Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
+	if max(device.GetIssuedAt(), mine.GetIssuedAt()) > now.Add(entity.TokenLeeway.Of(tx)).Unix() {
+		now = tx.Latest()
+	}
+	return max(now.Unix(), device.GetIssuedAt())
 }
 
 // DeadThrough returns the second up to which the tokens of a device are dead, or 0 if none is.

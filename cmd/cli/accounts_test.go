@@ -67,3 +67,13 @@ func TestMistakesInTheSettingsOfSignInAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestPeopleDefendThemselvesOnAFullDisk(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`
+	token := s.request(t, "SignIn.Finish", signUp).want(t, 200, "created").field("access_token")
+	s.end(t)
+	s = serve(t, s.dir, "tenants.demo.accounts=kith", "storage.min_free_bytes=900GiB")
+	s.request(t, "Credentials.SetReset", `{}`, bearer(token)...).want(t, 200, "")
+	s.request(t, "Credentials.Recognize", `{"device_id":"other","stranger":true}`, bearer(token)...).want(t, 200, "")
+}

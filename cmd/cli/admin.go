@@ -123,7 +123,7 @@ func (o operator) Backup(name string) (string, error) {
 		return "", entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
 	}
 	began := time.Now()
-	err := errors.Join(o.checkpoint(dir), o.erased.update())
+	err := errors.Join(o.checkpoint(dir), o.erased.update(), o.damage()) // A backup has the damage, too, and must not replace a good one.
 	if o.backupFailed.Store(err != nil); err != nil {
 		o.log.Error("a backup has failed", "dir", dir, "error", err)
 		return "", err
@@ -139,7 +139,7 @@ const unfinished = ".unfinished"
 // checkpoint writes a backup, which gets its name when it is complete. It first deletes what crashes have
 // left of others, because that has people's data.
 func (o operator) checkpoint(dir string) error {
-	if err := os.MkdirAll(o.backups, 0o700); err != nil {
+	if err := keyfile.MakeFolder(o.backups); err != nil {
 		return fmt.Errorf("create the folder for backups: %w", err)
 	}
 	files, err := os.ReadDir(o.backups)

@@ -2,11 +2,14 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"kith/actors/entity"
 	"kith/gateway/httpapi"
@@ -68,7 +71,8 @@ func (RestoreCmd) Help() string {
 
 Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
 after the backup are erased again when the server starts: erased.txt beside the backup lists them. --salvage copies what
-is readable of a damaged store.
+is readable of a damaged store. It leaves out all rows that a damaged block may have changed or deleted, which can
+be most of the store if the block is new.
 
 A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
 and restore there, or copy them to DEST/keys. Otherwise the server creates new keys, and all tokens that it has
@@ -172,6 +176,9 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 		func(_ string, err error) { lost(err.Error()) },
 		func(so storage.Salvaged) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
 	far.clear()
+	if err == nil {
+		err = checkSalvaged(filepath.Join(c.Dest, storeFolder), result.Lost)
+	}
 	if err != nil {
 		return err
 	}
@@ -184,8 +191,30 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 		}
 	}
 	if len(result.Lost) > 0 {
-		fmt.Fprintln(terminal, "An erasure misses the messages to which only lost rows led. Run kith verify after the first start: it names what is left of erased people.")
+		fmt.Fprintln(terminal, afterSalvage)
 	}
 	_, err = fmt.Fprintf(out, "saved %d rows, %d bytes; start the server with: kith serve --data-dir %s\n", result.Rows, result.Bytes, c.Dest)
 	return err
+}
+
+const afterSalvage = `After the first start, run kith deadletters replay: work that failed at the damage, such as deleting expired
+messages, waits there. Then stop the server and run kith verify. An erasure misses messages to which only lost rows
+led, and it names them.`
+
+// checkSalvaged returns an error if no server can use what was saved.
+func checkSalvaged(dir string, lost []string) error {
+	db, err := storage.Open(storage.Config{Dir: dir, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	view := db.View()
+	stamp, _, err := entity.ReadStamp(view)
+	switch {
+	case err != nil:
+	case stamp == 0 && len(lost) > 0:
+		err = fmt.Errorf("%s; %w", strings.Join(lost, "; "), entity.ErrNodeLost)
+	default:
+		err = entity.CheckNode(view)
+	}
+	return errors.Join(err, view.Close(), db.Close())
 }

@@ -164,6 +164,9 @@ func TestMessagesAreForTheirServersUserAlone(t *testing.T) {
 			return err
 		}
 		info, err := f.Info()
+		if os.IsNotExist(err) {
+			return nil // The server has just renamed it.
+		}
 		if err == nil && info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s has mode %v", path, info.Mode())
 		}
@@ -334,4 +337,14 @@ func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
 	if _, err := os.Stat(cut); err == nil || len(s.notices()) > 0 {
 		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.notices())
 	}
+}
+
+func TestWhoSignedUpAfterTheBackupGetsNoAccountWithoutCredentials(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
+	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`
+	token := s.request(t, "SignIn.Finish", signUp).want(t, 200, "created").field("access_token")
+	data := s.withKeys(t)
+	must(t, restore(filepath.Join(s.backups, "before"), data))
+	serve(t, data, "tenants.demo.accounts=kith").request(t, "Devices.List", `{}`, bearer(token)...).want(t, 401, "")
 }

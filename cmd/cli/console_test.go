@@ -227,6 +227,7 @@ func crowded(t testing.TB, people int) *served {
 	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.dir, storeFolder), Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
+	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.host.Now()}))
 	for some := range slices.Chunk(rows, 50_000) {
 		must(t, db.Commit(some))
 	}

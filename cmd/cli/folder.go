@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"kith/gateway/auth"
 	"kith/gateway/keyfile"
@@ -24,11 +25,12 @@ const (
 	certificatesFolder = "certificates"
 	fingerprintsFolder = "fingerprints" // of the keys; not among them, so that it stays if they are lost
 	socketFile         = "operator.sock"
+	restoredFile       = "restored.txt" // the incarnation of the store, and when it was first served
 )
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
-	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, erasedFile, figuresFile, socketFile,
+	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, erasedFile, figuresFile, socketFile, restoredFile,
 	storeFolder + storage.DraftSuffix, "lost+found",
 }
 
@@ -43,7 +45,25 @@ func (c Config) openStore(log *slog.Logger) (*storage.DB, error) {
 	if errors.Is(err, storage.ErrMissing) {
 		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data folder", err)
 	}
+	if err == nil { // No other server writes here now.
+		keyfile.RemoveDrafts(c.DataDir)
+	}
 	return db, err
+}
+
+// restoredAt returns when the store was created or last restored, in Unix seconds. If that is not
+// known, it is now, which only makes some waits longer.
+func (n *node) restoredAt() (at int64) {
+	path, incarnation := filepath.Join(n.config.DataDir, restoredFile), uint64(0)
+	text, _ := keyfile.Read(path) // Then it is not known.
+	if _, err := fmt.Sscan(string(text), &incarnation, &at); err == nil && incarnation == n.db.Incarnation() {
+		return at
+	}
+	at = time.Now().Unix()
+	if err := keyfile.Replace(path, fmt.Appendln(nil, n.db.Incarnation(), at)); err != nil {
+		n.log.Warn("the next start will count as a restore, which delays the deletion of accounts", "error", err)
+	}
+	return at
 }
 
 // ownKey returns the key that the server has made for a tenant, or makes the first one. It refuses another key than

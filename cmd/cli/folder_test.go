@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,9 @@ func TestABackupIsRestoredInPlace(t *testing.T) {
 	must(t, os.Mkdir(filepath.Join(p.dir, "certificates"), 0o700))
 	must(t, os.WriteFile(filepath.Join(p.dir, ".new-17"), nil, 0o600)) // A power cut has left it.
 	staysErased(t, p.backup, p.dir)
+	if _, err := os.Stat(filepath.Join(p.dir, ".new-17")); err == nil {
+		t.Error("the start has left a half-written file")
+	}
 }
 
 func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
@@ -43,5 +47,18 @@ func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
 			must(t, os.Remove(fingerprint))
 			serve(t, s.dir).direct(t)
 		})
+	}
+}
+
+func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.WriteFile(filepath.Join(p.dir, "restored.txt"), fmt.Appendln(nil, p.db.Incarnation(), 17), 0o600))
+	s := serve(t, p.dir)
+	if s.end(t); s.host.Restored != 17 {
+		t.Errorf("after a restart it is %d, want 17", s.host.Restored)
+	}
+	must(t, os.RemoveAll(filepath.Join(p.dir, storeFolder)))
+	if got := staysErased(t, p.backup, p.dir).host.Restored; got <= 17 {
+		t.Errorf("after a restore it is %d, want now", got)
 	}
 }

@@ -124,7 +124,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
-	n.outbound, err = outbound.New(outbound.Config{Registry: registry, Webhooks: hooks, Version: version, Log: log, Metrics: n.metrics})
+	n.outbound, err = outbound.New(outbound.Config{Registry: registry, Webhooks: hooks, Version: version, Log: log, Metrics: n.metrics, SignedAt: n.likelyTime})
 	if err != nil {
 		return nil, err
 	}
@@ -136,11 +136,8 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
 		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},
 		ClockRight: clockRight, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
-		Brief: registry.Brief,
-		Fatal: func(err error) {
-			log.Error("the store has failed; the server stops", "error", err)
-			os.Exit(storage.ExitFault)
-		},
+		Brief: registry.Brief, Restored: n.restoredAt(),
+		Fatal: n.fatal,
 	})
 	if err != nil {
 		return nil, err
@@ -155,6 +152,11 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
 	return n, nil
+}
+
+func (n *node) fatal(err error) {
+	n.log.Error("the store has failed; the server stops", "error", err)
+	os.Exit(storage.ExitFault)
 }
 
 // wire creates everything that clients and operators connect to.
@@ -239,6 +241,17 @@ func (n *node) verifier() (*auth.Verifier, error) {
 	return v, err
 }
 
+// likelyTime returns the time that other machines most likely have.
+func (n *node) likelyTime() time.Time {
+	if n.host.ClockOff() == 0 {
+		return time.Now()
+	}
+	if n.host.ClockGuessed() {
+		return n.host.Latest()
+	}
+	return n.host.Now()
+}
+
 var opened = time.Now()
 
 // steady is the clock for connections and rate limits. It cannot be set, so a jump of the
@@ -275,12 +288,7 @@ func (n *node) checks() []httpapi.Check {
 			}
 			return nil
 		}},
-		{Name: "store", Warns: true, Ready: func() error {
-			if bad := n.db.Damaged(); len(bad) > 0 {
-				return fmt.Errorf("parts of %s cannot be read; stop the server and run kith verify, which says what is lost and what to do", strings.Join(bad, ", "))
-			}
-			return nil
-		}},
+		{Name: "store", Warns: true, Ready: n.damage},
 		{Name: "clock", Warns: true, Ready: func() error {
 			if n.host.ClockOff() == 0 {
 				return nil
@@ -290,6 +298,14 @@ func (n *node) checks() []httpapi.Check {
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
 	}
+}
+
+// damage returns an error if the store is known to be damaged.
+func (n *node) damage() error {
+	if bad := n.db.Damaged(); len(bad) > 0 {
+		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify, which says what is lost and what to do", strings.Join(bad, ", "))
+	}
+	return nil
 }
 
 // start starts to listen. Later errors are sent to n.failed.

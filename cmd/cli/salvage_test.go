@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"kith/actors/entity"
 )
 
 // spoiled is the data folder of a stopped server in which one block of the messages of
@@ -78,6 +82,9 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 		t.Error("the other conversation cannot be read")
 	}
 	s.say(t, "ann", bad, "we go on")
+	if err := (&BackupCmd{AdminFlags: s.admin(), Name: "now"}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
+		t.Errorf("kith backup = %v, want a failure", err)
+	}
 	resp, err := http.Get("http://" + s.ops.Addr().String() + "/readyz")
 	must(t, err)
 	var ready struct {
@@ -113,4 +120,37 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 		t.Errorf("%d messages are left of 101", n)
 	}
 	again.say(t, "ann", bad, "and on")
+}
+
+func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
+	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.StampRow(1, entity.Moment{})} {
+		s := serve(t, t.TempDir())
+		s.direct(t)
+		s.end(t)
+		db, err := s.config.openStore(s.log)
+		must(t, err)
+		must(t, db.Commit([]entity.Write{{Key: row.Key}}))
+		must(t, db.Close())
+		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a salvage without the %s: %v, want a failure", what, err)
+		}
+		if _, err := tryToServe(t, s.dir, "tenants.acme.profile=bench"); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a start without the %s: %v, want a refusal", what, err)
+		}
+	}
+}
+
+func TestASalvageThatSavesNothingFails(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.direct(t)
+	s.end(t)
+	serve(t, s.dir).end(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
+	must(t, err)
+	for _, table := range tables {
+		must(t, os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600))
+	}
+	if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+		t.Errorf("the salvage: %v, want a failure", err)
+	}
 }

@@ -41,13 +41,17 @@ type Key struct {
 	ID        string // the key id (kid) in tokens; empty: tokens need not have one
 	Algorithm string
 	material  any    // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
+	own       bool   // the server signs access tokens with it
 	trust     *Trust // set by the Verifier that has the key
 }
 
 // A Trust shows whether a key still belongs to its tenant. Everything that a client opens
 // with a token of the key, such as a connection, holds the Trust and is closed when the
 // Trust ends. A nil Trust never ends.
-type Trust struct{ ended atomic.Bool }
+type Trust struct {
+	ended atomic.Bool
+	own   bool // as in its Key
+}
 
 // Ended reports whether the tenant no longer has the key.
 func (t *Trust) Ended() bool { return t != nil && t.ended.Load() }

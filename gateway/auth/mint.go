@@ -31,7 +31,7 @@ func Mint(private ed25519.PrivateKey, c Claims) (string, error) {
 // is a secret for HS256: that saves 40 µs when one is signed, and 100 µs when it is verified.
 func AccessKey(private ed25519.PrivateKey) Key {
 	secret := sha256.Sum256(append([]byte("access tokens "), private.Seed()...))
-	return Key{Algorithm: HS256, material: secret[:]}
+	return Key{Algorithm: HS256, material: secret[:], own: true}
 }
 
 // MintAccess signs a token that AccessKey verifies.

@@ -63,6 +63,7 @@ type Lease struct {
 // them.
 func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
 	req.IssuedAt, req.BirthDate, req.PhoneNumber = l.Issued, l.Born, l.Phone
+	req.OwnToken = l.Trust != nil && l.Trust.own
 }
 
 // Required returns the error for a device that was registered, but whose user has to do
@@ -109,7 +110,7 @@ func NewVerifier(tenants []Tenant, now func() time.Time) (*Verifier, error) {
 		}
 		t.Keys = slices.Clone(t.Keys)
 		for i := range t.Keys {
-			t.Keys[i].trust = &Trust{}
+			t.Keys[i].trust = &Trust{own: t.Keys[i].own}
 		}
 		all = slices.Insert(all, i, t)
 	}
@@ -167,7 +168,7 @@ func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 			k.trust = old.Keys[known].trust
 			continue
 		}
-		k.trust = &Trust{}
+		k.trust = &Trust{own: k.own}
 		added++
 	}
 	all[i] = t

@@ -94,10 +94,18 @@ func Replace(path string, text []byte) error {
 	return SyncFolder(filepath.Dir(path))
 }
 
+// RemoveDrafts removes the half-written files that crashes have left in dir, as far as it can.
+func RemoveDrafts(dir string) {
+	names, _ := fs.Glob(os.DirFS(dir), DraftPrefix+"*") // The pattern is valid.
+	for _, name := range names {
+		_ = os.Remove(filepath.Join(dir, name)) // It only takes space.
+	}
+}
+
 // draft writes text durably to a new temporary file in dir. os.CreateTemp creates the file
 // with mode 0600.
 func draft(dir string, text []byte) (string, error) {
-	if err := makeFolder(dir); err != nil {
+	if err := MakeFolder(dir); err != nil {
 		return "", fmt.Errorf("make the folder: %w", err)
 	}
 	f, err := os.CreateTemp(dir, DraftPrefix)
@@ -114,13 +122,13 @@ func draft(dir string, text []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// makeFolder durably makes dir and its missing parents. Only their owner has access.
-func makeFolder(dir string) error {
+// MakeFolder durably makes dir and its missing parents. Only their owner has access.
+func MakeFolder(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
 	above := filepath.Dir(dir)
-	if err := makeFolder(above); err != nil {
+	if err := MakeFolder(above); err != nil {
 		return err
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {

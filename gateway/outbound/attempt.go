@@ -75,6 +75,7 @@ type endpoint struct {
 	agent     string
 	signers   []*signer.Webhook
 	transport *http.Transport
+	now       func() time.Time // for signatures
 }
 
 // attempt tries once to deliver an event.
@@ -166,7 +167,7 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	if err != nil {
 		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
 	}
-	now := time.Now()
+	now := e.now()
 	var signatures []string
 	for _, s := range e.signers {
 		signature, err := s.Sign(id, now, body)

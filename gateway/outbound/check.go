@@ -24,6 +24,8 @@ const (
 	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
 	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
 	maxChecks = 256
+	// fewChecks is how many a sender may have while half of all are in use. 4: more than a person types.
+	fewChecks = 4
 	// maxSentence bounds the length of the reason that the sender of a refused message sees,
 	// in characters.
 	maxSentence = 200
@@ -41,6 +43,12 @@ func (w Webhook) Checks() (asked, required bool) {
 	return w.Set() && w.Check != "", w.Check == checkRefuse
 }
 
+// A sender is somebody whose messages are checked.
+type sender struct {
+	tenant entity.Tenant
+	user   string
+}
+
 var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant does not answer")
 
 // Answer lets the webhook of a tenant decide whether a message may be sent. It returns at
@@ -48,17 +56,22 @@ var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant d
 func (w *Worker) Answer(q *entity.Question, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.node == nil || w.stopped || w.checks >= maxChecks {
-		q.Answer(nil, errUnchecked)
+	from := sender{q.To.Tenant, q.Caller.User}
+	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && w.checksOf[from] >= fewChecks {
+		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		go done() // It ends when done returns.
 		return
 	}
 	w.checks++
+	w.checksOf[from]++
 	l := w.line(q.To.Tenant)
 	w.running.Go(func() { // It ends within checkTimeout.
 		resp, err := w.check(l, q)
 		w.mu.Lock()
 		w.checks--
+		if w.checksOf[from]--; w.checksOf[from] == 0 {
+			delete(w.checksOf, from)
+		}
 		w.mu.Unlock()
 		if err != nil {
 			q.Answer(nil, errUnchecked)

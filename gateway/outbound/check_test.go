@@ -14,14 +14,17 @@ import (
 // checked has the webhook check one of ann's messages.
 func (w *world) checked(text string) entity.Outcome {
 	w.t.Helper()
+	return wait(w.t, w.beginCheck("ann", text))
+}
+
+func (w *world) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.Question{
-		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: "ann"},
+		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
 		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}},
 	}
-	over := make(chan struct{})
-	w.Answer(q, func() { close(over) })
-	wait(w.t, over)
-	return q.Outcome()
+	over := make(chan entity.Outcome, 1)
+	w.Answer(q, func() { over <- q.Outcome() })
+	return over
 }
 
 func TestATenantChecksMessages(t *testing.T) {
@@ -86,6 +89,16 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 		code.Store(204)
 		if out := w.checked("hello"); out.Err != nil {
 			t.Errorf("after refused %s: %v, want an answer", what, out.Err)
+		}
+	}
+}
+
+func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
+	w := serving(t, map[string]Webhook{"acme": local("http://127.0.0.1:1")})
+	w.checks, w.checksOf[sender{1, "ann"}] = maxChecks/2, maxChecks/2
+	for user, want := range map[string]bool{"ann": true, "bob": false} {
+		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
+			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
 		}
 	}
 }

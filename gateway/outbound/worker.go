@@ -63,6 +63,7 @@ type Config struct {
 	Version  string             // of the server, for the User-Agent header
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
+	SignedAt func() time.Time // the time in signatures; nil: the machine's
 }
 
 // A Worker makes one attempt at each event that it is given. Events wait until Serve is
@@ -94,6 +95,7 @@ type Worker struct {
 	turns     []*line // lines that may start an attempt; the next one comes first
 	inFlight  int
 	checks    int // in progress
+	checksOf  map[sender]int
 }
 
 // A line is the queue of one tenant. Worker.mu guards it.
@@ -127,11 +129,14 @@ var (
 
 // New returns a Worker. It makes no attempts before Serve.
 func New(cfg Config) (*Worker, error) {
+	if cfg.SignedAt == nil {
+		cfg.SignedAt = time.Now
+	}
 	w := &Worker{
 		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		guarded: newTransport(onlyPublic), open: newTransport(nil),
-		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{},
+		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, checksOf: map[sender]int{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
@@ -158,7 +163,7 @@ func (w *Worker) endpoint(tenant string, hook Webhook) (*endpoint, error) {
 		return nil, err
 	}
 	signers, err := hook.signers()
-	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, signers: signers, transport: w.guarded}
+	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, signers: signers, transport: w.guarded, now: w.config.SignedAt}
 	if hook.InsecurePrivateAddresses {
 		e.transport = w.open
 	}

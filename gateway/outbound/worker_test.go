@@ -354,3 +354,17 @@ func TestEventsThatAreDroppedWithTheirWebhookAreLoggedOnce(t *testing.T) {
 		t.Errorf("the log is %q, want one warning", log)
 	}
 }
+
+func TestASignatureHasTheTimeOfTheServer(t *testing.T) {
+	server, got := endpointOf(t, status(204))
+	w := serving(t, nil)
+	w.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
+	if _, err := w.Change("acme", local(server.URL)); err != nil {
+		t.Fatal(err)
+	}
+	w.says(1, "hello")
+	wait(t, w.begin(1, 1))
+	if at := wait(t, got).header.Get("webhook-timestamp"); at != "17" {
+		t.Errorf("the time is %s, want 17", at)
+	}
+}

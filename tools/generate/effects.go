@@ -166,7 +166,7 @@ func (w *walk) call(info *types.Info, call *ast.CallExpr, known values) bool {
 	switch name := kernelCall(info, call); {
 	case name == "CancelTold":
 		return false
-	case name == "TellAt" && w.tells && info != w.home:
+	case (name == "TellAt" || name == "WaitUntil") && w.tells && info != w.home:
 		return false // Otherwise each sign-in would lead to the deletion of an idle account.
 	case name == "Defined":
 		w.run(definitions)

@@ -94,12 +94,18 @@ func leave(tx *entity.Tx) int64 {
 		begin(tx)
 		return 0
 	}
-	end := tx.Now().Add(delay)
-	account.LeavesAt = end.UnixMilli()
-	user.Accounts.Put(tx, account)
-	tx.TellAt(nil, end, &pb.EraseAccountRequest{Due: true})
+	account.LeavesAt = tx.Latest().Add(delay).UnixMilli()
+	stays(tx, account)
 	tx.Emit(&pb.UserRestricted{})
 	return account.LeavesAt
+}
+
+// stays sets the timer of an account that is leaving, and reports whether its time has not come yet.
+func stays(tx *entity.Tx, account *pb.Account) bool {
+	end, over := tx.WaitUntil(time.UnixMilli(account.LeavesAt), deleteDelay.Of(tx), &pb.EraseAccountRequest{Due: true})
+	account.LeavesAt = end.UnixMilli()
+	user.Accounts.Put(tx, account)
+	return !over
 }
 
 func deletion(v *entity.View, _ *pb.DeletionRequest) (*pb.DeletionResponse, error) {
@@ -122,10 +128,9 @@ func keep(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, err
 // person now. A timer can also come early.
 func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse, error) {
 	account, known := user.Accounts.Get(tx)
-	switch end := time.UnixMilli(account.GetLeavesAt()); {
+	switch {
 	case account.GetErasedAt() != 0, req.Due && account.GetLeavesAt() == 0:
-	case req.Due && tx.Now().Before(end):
-		tx.TellAt(nil, end, req)
+	case req.Due && stays(tx, user.Accounts.Edit(tx)):
 	case req.Before == 0 && !known:
 		return nil, entity.Errorf(entity.NotFound, "there is no such user")
 	case req.Before != 0 && !listed(tx, account, req):

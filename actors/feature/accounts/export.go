@@ -45,18 +45,21 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return nil, err
 	}
 	last, _ := exports.Get(tx)
-	if times := open(last, tx.Now()); times != nil {
+	if times := open(tx, last); times != nil {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := againAt(tx, last); again != 0 {
 		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", instant(again))
 	}
-	from := tx.Now().Add(exportDelay.Of(tx))
+	from := tx.Latest().Add(exportDelay.Of(tx))
+	if exportDelay.Of(tx) == 0 {
+		from = tx.Now()
+	}
 	row := &pb.AskedExport{
-		AskedAt: tx.Now().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
+		AskedAt: tx.Latest().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
 	}
 	exports.Put(tx, row)
-	times := open(row, tx.Now())
+	times := open(tx, row)
 	tx.Emit(&pb.ExportAsked{Times: times})
 	return &pb.ExportResponse{Times: times}, nil
 }
@@ -67,7 +70,7 @@ func exported(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, erro
 	}
 	last, _ := exports.Get(v)
 	taken, _ := operators.Get(v)
-	resp := &pb.ExportedResponse{Times: open(last, v.Now()), OperatorAt: taken.GetAt()}
+	resp := &pb.ExportedResponse{Times: open(v, last), OperatorAt: taken.GetAt()}
 	if resp.Times == nil {
 		resp.AgainAt = againAt(v, last)
 	}
@@ -75,16 +78,19 @@ func exported(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, erro
 }
 
 // open returns the times of a copy that somebody waits for or can download, or nil.
-func open(last *pb.AskedExport, now time.Time) *pb.ExportTimes {
-	if last == nil || last.Stopped || now.UnixMilli() >= last.Until {
+func open(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
+	if last == nil || last.Stopped || v.Now().UnixMilli() >= last.Until {
 		return nil
+	}
+	if last.AskedAt > v.Latest().Add(leastDelay).UnixMilli() {
+		return nil // The clock was ahead. They can ask again at once.
 	}
 	return &pb.ExportTimes{From: last.From, Until: last.Until, DeviceId: last.DeviceId}
 }
 
 // againAt returns when the user can ask for the next copy, or 0 if they can now.
 func againAt(v entity.Viewer, last *pb.AskedExport) int64 {
-	now, again := v.Now().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
+	now, again := v.Latest().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
 		return 0
 	}
@@ -96,7 +102,7 @@ func stopExport(tx *entity.Tx, _ *pb.StopExportRequest) (*pb.StopExportResponse,
 		return nil, err
 	}
 	row := exports.Edit(tx)
-	if open(row, tx.Now()) == nil {
+	if open(tx, row) == nil {
 		return &pb.StopExportResponse{}, nil
 	}
 	row.Stopped = true
@@ -118,7 +124,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 	}
 	if !req.Operator {
 		last, _ := exports.Get(tx)
-		switch times := open(last, tx.Now()); {
+		switch times := open(tx, last); {
 		case times == nil:
 			return nil, entity.Errorf(entity.NotFound, "there is no copy to download; ask for one with Accounts.Export")
 		case tx.Now().UnixMilli() < times.From:

@@ -122,7 +122,7 @@ func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error)
 		account.IdleSince = 0
 		user.Accounts.Put(tx, account)
 		tx.TellAt(nil, warnAt, req)
-	case account.IdleSince == 0 || warned.After(now):
+	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.Restored()): // They may have come back after the backup.
 		account.IdleSince = now.UnixMilli()
 		user.Accounts.Put(tx, account)
 		tx.Emit(&pb.AccountIdle{ErasedAt: now.Add(idleNotice).UnixMilli()})

@@ -40,6 +40,9 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
+	if account, _ := user.Accounts.Get(tx); req.OwnToken && account.GetCreatedAt() == 0 {
+		return nil, user.NotSignedIn() // A backup from before their sign-up was restored.
+	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}

@@ -52,19 +52,25 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 func endOthers(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 	me := tx.Caller().Device
 	mine := user.DeadThrough(dead, me)
-	dead.OthersThrough = max(tx.Now().Unix(), dead.OthersThrough)
-	for _, d := range dead.Devices {
-		dead.OthersThrough = max(dead.OthersThrough, d.Through)
-	}
+	through := user.IssuedThrough(tx, nil)
 	for key, d := range user.Devices.Scan(tx, nil) {
 		if key.Device == me {
 			continue
 		}
 		user.Devices.Delete(tx, key)
-		dead.OthersThrough = max(dead.OthersThrough, d.IssuedAt)
+		through = max(through, user.IssuedThrough(tx, d))
 		ids = append(ids, key.Device)
 	}
-	dead.Devices = []*pb.SignedOut_Device{{DeviceId: me, Through: mine}}
+	dead.OthersThrough = max(dead.OthersThrough, through)
+	for _, d := range dead.Devices {
+		d.Through = max(d.Through, through)
+		dead.OthersThrough = max(dead.OthersThrough, d.Through)
+	}
+	// A second from a clock that was ahead does not end new tokens, so the devices then keep their own.
+	if dead.OthersThrough <= tx.Latest().Add(entity.TokenLeeway.Of(tx)).Unix() {
+		dead.Devices = nil
+	}
+	user.SetDeadThrough(dead, me, mine)
 	return ids
 }
 

@@ -40,9 +40,8 @@ func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
 	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil || own.ResetAt != 0 && (numberOnly || !own.NumberOnly) {
 		return own
 	}
-	end := tx.Now().Add(resetDelay.Of(tx))
+	end, _ := tx.WaitUntil(tx.Latest().Add(resetDelay.Of(tx)), resetDelay.Of(tx), &pb.EndResetRequest{})
 	own.ResetAt, own.NumberOnly = end.UnixMilli(), numberOnly
-	tx.TellAt(nil, end, &pb.EndResetRequest{})
 	changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_ASKED)
 	return own
 }
@@ -57,12 +56,14 @@ func stopReset(tx *entity.Tx) {
 
 // endReset may run early, and after a clock was ahead the row may say a time that is far too late.
 func endReset(tx *entity.Tx, req *pb.EndResetRequest) (*pb.EndResetResponse, error) {
-	switch own := user.Credentials.Edit(tx); {
-	case own.ResetAt == 0:
-	case tx.Now().UnixMilli() < own.ResetAt:
-		own.ResetAt = min(own.ResetAt, tx.Now().Add(resetDelay.Of(tx)).UnixMilli())
+	own := user.Credentials.Edit(tx)
+	if own.ResetAt == 0 {
+		return &pb.EndResetResponse{}, nil
+	}
+	switch end, over := tx.WaitUntil(time.UnixMilli(own.ResetAt), resetDelay.Of(tx), req); {
+	case !over:
+		own.ResetAt = end.UnixMilli()
 		user.Credentials.Put(tx, own)
-		tx.TellAt(nil, time.UnixMilli(own.ResetAt), req)
 	case own.NumberOnly:
 		drop(tx, user.Credential(tx, pb.Credential_PHONE))
 	default:

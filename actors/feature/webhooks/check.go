@@ -36,6 +36,8 @@ func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	resp, err := entity.Ask[*pb.CheckMessageResponse](tx, req)
 	switch {
+	case resp.GetBusy():
+		return entity.Errorf(entity.Overloaded, "too many messages are being checked; try again with the same request_id")
 	case err != nil && CheckRequired.Of(tx):
 		return entity.Errorf(entity.Overloaded, "the message could not be checked, because the server that checks messages does not answer; try again")
 	case err == nil && resp.Refused && resp.Reason == "":
