@@ -33,10 +33,10 @@ func (d *DB) points(group []entity.Write, most int) (all []entity.Write, err err
 			order = putsOf(group)
 		}
 		gone, err := d.rowsIn(r, most)
-		if err != nil {
+		if err != nil && !isDamage(err) {
 			return nil, err
 		}
-		if len(gone) > most {
+		if err != nil || len(gone) > most { // A range can be deleted without reading it.
 			all = append(all, *r)
 			continue
 		}

@@ -128,6 +128,11 @@ func TestABlockThatCannotBeReadFailsItsReadersOnly(t *testing.T) {
 		t.Errorf("the damaged files are %v, want one", got)
 	}
 	mustCommit(t, d, row("b", "2"))
+	mustCommit(t, d, goneRange("a", "b"))
+	toggle.Off()
+	if _, there, err := d.Get([]byte("a")); there || err != nil {
+		t.Errorf("after its range was deleted the row is there: %t, %v", there, err)
+	}
 	mustClose(t, d)
 }
 
