@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -94,11 +95,14 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	ctx, cancel := context.WithTimeout(w.ctx, checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	w.learn(l, &l.checks, how, err)()
-	return resp, err
+	if w.learn(l, &l.checks, how, err)(); resp == nil {
+		return nil, err
+	}
+	return resp, nil
 }
 
-// check posts a message that is not sent yet, and reads the verdict.
+// check posts a message that is not sent yet, and reads the verdict. A refusal by a status is also
+// an error, which the operator sees.
 func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
 	req, ok := q.Req.(*pb.CheckMessageRequest)
 	if !ok {
@@ -114,7 +118,11 @@ func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time)
 	}
 	var answer bytes.Buffer
 	id := fmt.Sprintf("chk_%d_%s", req.ConversationId, strconv.FormatInt(now.UnixNano(), 36))
-	how, _, err := e.post(ctx, id, body, &answer)
+	how, status, err := e.post(ctx, id, body, &answer)
+	switch status { // A sender can provoke these, for example from a firewall, and must not pass unchecked by that.
+	case http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return &pb.CheckMessageResponse{Refused: true}, how, err
+	}
 	if err != nil {
 		return nil, how, err
 	}

@@ -36,6 +36,7 @@ func TestATenantChecksMessages(t *testing.T) {
 		},
 		"nonsense": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("<html>")) },
 		"broken":   status(500),
+		"large":    status(413),
 		"slow": func(_ http.ResponseWriter, r *http.Request) {
 			select {
 			case <-r.Context().Done():
@@ -47,7 +48,7 @@ func TestATenantChecksMessages(t *testing.T) {
 	server, got := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { answers[said.Load().(string)](rw, r) })
 	w := serving(t, map[string]Webhook{"acme": local(server.URL)})
 	for _, c := range []struct{ text, want string }{
-		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"},
+		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
 		{"nonsense", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
@@ -82,7 +83,7 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 		w := serving(t, map[string]Webhook{"acme": local(server.URL)})
 		w.now = func() time.Time { return time.Unix(1, 0) }
 		w.says(1, "odd")
-		code.Store(400)
+		code.Store(404)
 		for range breakAfter {
 			fail(w)
 		}

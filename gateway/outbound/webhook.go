@@ -28,7 +28,8 @@ type Webhook struct {
 	// send requests inside its own network. Default: false.
 	InsecurePrivateAddresses bool `koanf:"insecure_private_addresses"`
 	// Check sends every message to the URL before it is accepted, as "message.check". The
-	// answer {"refused": true, "reason": "…"} refuses it. If there is no answer within a
+	// answer {"refused": true, "reason": "…"} refuses it, and so do the statuses 400, 403, 413 and 422.
+	// After another error, or if there is no answer within a
 	// second, the value decides: accept or refuse. Default: none; messages are not checked. A
 	// change needs a restart.
 	Check string `koanf:"check"`
