@@ -74,7 +74,7 @@ func (c *ExportCmd) run(out io.Writer) (err error) {
 
 // safeName reports whether a user id can be the name of a file.
 func safeName(id string) bool {
-	return id[0] != '.' && id[0] != '-' && !slices.ContainsFunc([]byte(id), func(c byte) bool {
+	return id != "" && id[0] != '.' && id[0] != '-' && !slices.ContainsFunc([]byte(id), func(c byte) bool {
 		return c <= ' ' || c == '/' || c == '\\' || c == 0x7F
 	})
 }

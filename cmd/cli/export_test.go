@@ -95,3 +95,9 @@ func TestAnOperatorExportsAPerson(t *testing.T) {
 		t.Error("there is a file for somebody who is not here")
 	}
 }
+
+func TestAnExportNeedsAUser(t *testing.T) {
+	if err := (&ExportCmd{}).run(nil); err == nil {
+		t.Error("an empty user id is accepted")
+	}
+}

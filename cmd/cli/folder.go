@@ -37,6 +37,9 @@ var besideStore = []string{
 // openStore opens the store. It creates one only in a data folder that has never had one: each start and each
 // restore leaves a list of erased people there.
 func (c Config) openStore(log *slog.Logger) (*storage.DB, error) {
+	if is, _ := storage.IsStore(c.DataDir); is { // Open reports a folder that cannot be read.
+		return nil, fmt.Errorf("%s is a backup or a store, not a data folder; kith restore makes one from it", c.DataDir)
+	}
 	_, unused := os.Stat(filepath.Join(c.DataDir, erasedFile))
 	db, err := storage.Open(storage.Config{
 		Dir: filepath.Join(c.DataDir, storeFolder), MustExist: unused == nil, CacheBytes: c.Storage.CacheBytes,

@@ -62,3 +62,9 @@ func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
 		t.Errorf("after a restore it is %d, want now", got)
 	}
 }
+
+func TestABackupIsNoDataFolder(t *testing.T) {
+	if _, err := tryToServe(t, eraseAfterBackup(t).backup); err == nil || !strings.Contains(err.Error(), "kith restore") {
+		t.Errorf("the start: %v, want a refusal that says what to do", err)
+	}
+}
