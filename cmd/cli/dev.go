@@ -98,8 +98,8 @@ func (c *DevCmd) people(ctx context.Context, n *node) error {
 	case ctx.Err() != nil:
 		return nil
 	case err != nil:
-		n.failed <- fmt.Errorf("build the town: %w", err)
-		return nil
+		n.log.Error("the town cannot be built, so nobody talks; the server runs without it. Without --keep and settings there is a new one", "error", err)
+		return welcome()
 	}
 	err = welcome()
 	t.Live(ctx)

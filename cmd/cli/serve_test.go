@@ -11,3 +11,10 @@ func TestAServerOutlivesTheReaderOfItsLog(t *testing.T) {
 		t.Error("SIGPIPE ends the server")
 	}
 }
+
+func TestADevelopmentServerGoesOnWithoutItsTown(t *testing.T) {
+	s := serve(t, eraseAfterBackup(t).dir)
+	if must(t, (&DevCmd{Pace: 1}).people(t.Context(), s.node)); len(s.failed) > 0 {
+		t.Errorf("the server ends: %v", <-s.failed)
+	}
+}
