@@ -199,14 +199,26 @@ func (n *node) eraseAgain() error {
 		return nil
 	}
 	n.log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
-	for !n.host.Settled() {
-		time.Sleep(settleEvery)
-	}
+	n.settle(settleFor)
 	return nil
 }
 
-// settleEvery is how often a starting server looks whether all is erased.
-const settleEvery = 10 * time.Millisecond
+// settleEvery is how often a starting server looks whether all is erased, and settleFor how long. 5 min:
+// hundreds of people take seconds, but other work in the backup may wait for a webhook that is down.
+const (
+	settleEvery = 10 * time.Millisecond
+	settleFor   = 5 * time.Minute
+)
+
+// settle waits until no work is left, or says in the log that some is.
+func (n *node) settle(most time.Duration) {
+	for began := time.Now(); !n.host.Settled(); time.Sleep(settleEvery) {
+		if time.Since(began) >= most {
+			n.log.Error("the server starts although its work has not ended; messages of erased people may be visible until it has", "waited", most)
+			return
+		}
+	}
+}
 
 // call calls an internal method of a user's entity.
 func (n *node) call(who entity.Caller, method string, req entity.Message) (proto.Message, error) {

@@ -151,6 +151,7 @@ func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard) }()
 	s.awaitListNotice(t, true)
+	s.settle(0) // A start does not wait for ever for such work.
 	mount()
 	must(t, <-done)
 	s.awaitListNotice(t, false)
