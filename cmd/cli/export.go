@@ -36,7 +36,7 @@ func (ExportCmd) Help() string {
 
 Only root and the user who runs the server can do this. The file contains everything that the server stores
 about a person, and the messages that they may read. All their devices show that a copy was made. The server's
-log records it, too.`
+log and kith inspections record it, too.`
 }
 
 // Run saves the copy.

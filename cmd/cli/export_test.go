@@ -101,3 +101,16 @@ func TestAnExportNeedsAUser(t *testing.T) {
 		t.Error("an empty user id is accepted")
 	}
 }
+
+func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.direct(t)
+	var out bytes.Buffer
+	must(t, (&ExportCmd{AdminFlags: s.admin(), User: "ann", Path: filepath.Join(t.TempDir(), "ann.zip"), Silent: true}).run(&out))
+	must(t, (&MarkCmd{AdminFlags: s.admin(), User: "ann", Mark: "scam", Reason: "reports"}).run(&out))
+	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
+	all, err := s.host.Inspections(10)
+	if must(t, err); len(all) != 3 || all[0].Operator == "" || all[0].About == "" {
+		t.Errorf("recorded: %v, want all three, with the operator and the person", all)
+	}
+}

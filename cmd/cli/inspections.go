@@ -21,7 +21,7 @@ type InspectionsCmd struct {
 func (InspectionsCmd) Help() string {
 	return "Examples:\n\n  kith inspections\n  kith inspections --json | jq '.inspections[].reason'\n\n" +
 		"Each time that somebody starts kith tail --all --content, the server stores who it was, when and why, before it shows a message. " +
-		"It also records each look at people in the console, and what is done to them there. Nothing deletes these records."
+		"It also records each look at people in the console, what is done to them there, and kith export, erase and mark. Nothing deletes these records."
 }
 
 // Run lists them.

@@ -54,6 +54,20 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 	return json.Marshal(tailEvent{Type: e.Type.Name, Seq: e.Seq, At: e.At, By: e.By})
 }
 
+// Record implements httpapi.Admin.
+func (o operator) Record(by, tenant, user, what string) (err error) {
+	if tenant == "" {
+		if tenant, err = o.config.tenantNamed(""); err != nil {
+			return entity.Errorf(entity.Invalid, "%s", err)
+		}
+	}
+	who, err := o.person(tenant, user)
+	if err != nil {
+		return err
+	}
+	return o.host.Inspect(entity.Inspection{Operator: by, Tenant: tenant, Reason: what, About: who.Ref().String()})
+}
+
 // Inspections implements httpapi.Admin.
 func (o operator) Inspections(limit int) ([]entity.Inspection, error) {
 	latest, err := o.host.Inspections(limit)

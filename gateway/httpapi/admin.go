@@ -32,6 +32,8 @@ type Admin interface {
 	Export(to io.Writer, who entity.Caller, language string) error
 	// Mark gives a person a mark, or removes it, and returns the previous one.
 	Mark(MarkRequest) (before string, err error)
+	// Record stores durably that an operator is going to do something to a person.
+	Record(operator, tenant, user, what string) error
 	// Keys creates or revokes a server key, if the request says so, and lists those of the tenant.
 	Keys(KeysRequest) (Keys, error)
 	// Clock returns the time of the process and that of the machine.
@@ -203,17 +205,23 @@ func (i *Internal) actions() map[string]action {
 	a := i.deps.Admin
 	return map[string]action{
 		admin + "backup": {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
-		admin + "erase": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
+		admin + "erase": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req EraseRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {"tenant": "name", "user": "id"}`)
 			}
+			if err := a.Record(operator, req.Tenant, req.User, "asked to erase a user"); err != nil {
+				return nil, err
+			}
 			return a.Erase(req.Tenant, req.User)
 		}},
-		admin + "mark": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
+		admin + "mark": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req MarkRequest
 			if err := decodeStrictly(body, &req); err != nil {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {"user": "ann", "mark": "verified", "reason": "…"}`)
+			}
+			if err := a.Record(operator, req.Tenant, req.User, "asked to mark a user"); err != nil {
+				return nil, err
 			}
 			before, err := a.Mark(req)
 			return Marked{before}, err
@@ -233,7 +241,7 @@ func (i *Internal) actions() map[string]action {
 			n, err := a.ReplayDeadLetters()
 			return Replayed{n}, err
 		}},
-		admin + "export":       {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return exportFor(a, body) }},
+		admin + "export":       {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
 		admin + "clock":        {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
 		admin + "clock/accept": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock(), nil }},
 		admin + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
@@ -285,10 +293,13 @@ func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action, operator func(
 }
 
 // exportFor handles POST /admin/export. The result writes the response.
-func exportFor(a Admin, body []byte) (any, error) {
+func exportFor(a Admin, operator string, body []byte) (any, error) {
 	var req ExportRequest
 	if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
 		return nil, entity.Errorf(entity.Invalid, `the body must be {"tenant": "name", "user": "id"}`)
+	}
+	if err := a.Record(operator, req.Tenant, req.User, "asked to export everything about a user"); err != nil {
+		return nil, err
 	}
 	who, err := a.Permit(req)
 	if err != nil {

@@ -57,6 +57,8 @@ func (d *desk) Clock() Clock {
 	return Clock{Time: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Machine: time.Date(2031, 3, 1, 12, 0, 0, 0, time.UTC)}
 }
 
+func (*desk) Record(_, _, _, _ string) error { return nil }
+
 func (*desk) Permit(req ExportRequest) (entity.Caller, error) {
 	if req.User != "ann" {
 		return entity.Caller{}, entity.Errorf(entity.NotFound, "there is no user %s", req.User)
