@@ -77,3 +77,13 @@ func TestPeopleDefendThemselvesOnAFullDisk(t *testing.T) {
 	s.request(t, "Credentials.SetReset", `{}`, bearer(token)...).want(t, 200, "")
 	s.request(t, "Credentials.Recognize", `{"device_id":"other","stranger":true}`, bearer(token)...).want(t, 200, "")
 }
+
+func TestTheOperatorLearnsThatCodesCannotBeSent(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.mail.server=127.0.0.1:1", "tenants.demo.sign_in.mail.from=kith@example.org")
+	for _, to := range []string{"ann", "bob", "cat"} {
+		s.request(t, "SignIn.SendCode", `{`+installation+`,"to":"`+to+`@example.org"}`).want(t, 503, "")
+	}
+	if all := s.notices(); len(all) != 1 || !strings.Contains(all[0].Why, "the mail server") {
+		t.Errorf("the notices are %v, want one about the mail server", all)
+	}
+}

@@ -297,6 +297,7 @@ func (n *node) checks() []httpapi.Check {
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
+		{Name: "codes", Warns: true, Ready: n.desk.Warning},
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -279,11 +280,31 @@ func call[Resp proto.Message](v *visit, as entity.Caller, req proto.Message) (re
 
 // An outside is another server, with the places of those who wait for it.
 type outside struct {
-	name    string
-	waiting chan struct{}
+	name     string
+	waiting  chan struct{}
+	failures *atomic.Int64 // in a row
 }
 
-func newOutside(name string) outside { return outside{name, make(chan struct{}, maxOutside)} }
+func newOutside(name string) outside {
+	return outside{name, make(chan struct{}, maxOutside), new(atomic.Int64)}
+}
+
+// manyFailures in a row are more than one bad address.
+const manyFailures = 3
+
+// Warning returns an error if the last codes of a tenant could not be sent.
+func (d *Desk) Warning() error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for _, t := range d.tenants {
+		for _, o := range []outside{t.mailing, t.texting} {
+			if o.failures.Load() >= manyFailures {
+				return fmt.Errorf("people get no codes to sign in, because %s fails; the log says why", o.name)
+			}
+		}
+	}
+	return nil
+}
 
 // reach calls another server. Its errors are logged, so they must not say anything about a person.
 func (v *visit) reach(o outside, do func(ctx context.Context) error) error {
@@ -298,8 +319,10 @@ func (v *visit) reach(o outside, do func(ctx context.Context) error) error {
 	defer cancel()
 	err := do(ctx)
 	if err == nil || entity.Public(err).Code != entity.Internal {
+		o.failures.Store(0)
 		return err
 	}
+	o.failures.Add(1)
 	v.Log.Warn("a server that sign-in needs has failed", "tenant", v.Name, "server", o.name, "error", err)
 	return silent
 }
