@@ -154,7 +154,9 @@ func verdict(answer []byte) (*pb.CheckMessageResponse, error) {
 		Refused bool   `json:"refused"`
 		Reason  string `json:"reason"`
 	}
-	if len(bytes.TrimSpace(answer)) > 0 && json.Unmarshal(answer, &said) != nil {
+	var fields map[string]any // With only other ones, the endpoint may mean a refusal.
+	err := errors.Join(json.Unmarshal(answer, &said), json.Unmarshal(answer, &fields))
+	if len(bytes.TrimSpace(answer)) > 0 && err != nil || len(fields) > 0 && fields["refused"] == nil && !said.Refused {
 		return nil, errors.New("the endpoint's answer to a check is not a JSON object with refused and reason")
 	}
 	reason := strings.ToValidUTF8(said.Reason, "�")

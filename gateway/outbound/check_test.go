@@ -35,6 +35,7 @@ func TestATenantChecksMessages(t *testing.T) {
 			_, _ = rw.Write([]byte(`{"refused":true,"reason":"no"}`))
 		},
 		"nonsense": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("<html>")) },
+		"foreign":  func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte(`{"valid":false}`)) },
 		"broken":   status(500),
 		"large":    status(413),
 		"slow": func(_ http.ResponseWriter, r *http.Request) {
@@ -49,7 +50,7 @@ func TestATenantChecksMessages(t *testing.T) {
 	w := serving(t, map[string]Webhook{"acme": local(server.URL)})
 	for _, c := range []struct{ text, want string }{
 		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
-		{"nonsense", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
+		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
 		out, how := w.checked(c.text), "accepted"
