@@ -199,23 +199,23 @@ func (n *node) eraseAgain() error {
 		return nil
 	}
 	n.log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
-	n.settle(settleFor)
+	settle(n.host.Settled, settleFor, n.log)
 	return nil
 }
 
-// settleEvery is how often a starting server looks whether all is erased, and settleFor how long. 5 min:
+// settleEvery is how often a starting server looks whether all is erased, and settleFor when it complains. 5 min:
 // hundreds of people take seconds, but other work in the backup may wait for a webhook that is down.
 const (
 	settleEvery = 10 * time.Millisecond
 	settleFor   = 5 * time.Minute
 )
 
-// settle waits until no work is left, or says in the log that some is.
-func (n *node) settle(most time.Duration) {
-	for began := time.Now(); !n.host.Settled(); time.Sleep(settleEvery) {
-		if time.Since(began) >= most {
-			n.log.Error("the server starts although its work has not ended; messages of erased people may be visible until it has", "waited", most)
-			return
+// settle waits until no work is left. To serve earlier could show what erased people wrote.
+func settle(settled func() bool, patience time.Duration, log *slog.Logger) {
+	for since := time.Now(); !settled(); time.Sleep(settleEvery) {
+		if time.Since(since) >= patience {
+			log.Error("the server does not start until the work in the backup has ended; if a webhook checks messages, see that it answers")
+			since = time.Now()
 		}
 	}
 }

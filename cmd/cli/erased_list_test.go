@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -142,19 +143,13 @@ func TestARestoredServerStartsThoughBackupsCannotBeWritten(t *testing.T) {
 	staysErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
 }
 
-func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.direct(t)
-	backups, mount := unmounted(t)
-	must(t, os.RemoveAll(s.backups))
-	must(t, os.Rename(backups, s.backups))
-	done := make(chan error, 1)
-	go func() { done <- (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard) }()
-	s.awaitListNotice(t, true)
-	s.settle(0) // A start does not wait for ever for such work.
-	mount()
-	must(t, <-done)
-	s.awaitListNotice(t, false)
+func TestARestoredServerSaysWhyItWaitsAndGoesOnWaiting(t *testing.T) {
+	var logged strings.Builder
+	looks := 0
+	settle(func() bool { looks++; return looks == 3 }, 0, slog.New(slog.NewTextHandler(&logged, nil)))
+	if looks != 3 || !strings.Contains(logged.String(), "does not start until") {
+		t.Errorf("it has looked %d times and logged %q, want 3 times and a reason", looks, &logged)
+	}
 }
 
 func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
@@ -230,4 +225,18 @@ func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
 	if len(serve(t, s.dir).db.Damaged()) == 0 {
 		t.Error("the damage is not reported")
 	}
+}
+
+func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.direct(t)
+	backups, mount := unmounted(t)
+	must(t, os.RemoveAll(s.backups))
+	must(t, os.Rename(backups, s.backups))
+	done := make(chan error, 1)
+	go func() { done <- (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard) }()
+	s.awaitListNotice(t, true)
+	mount()
+	must(t, <-done)
+	s.awaitListNotice(t, false)
 }
