@@ -53,12 +53,6 @@ func (t *talk) unpin(seq uint64) {
 	maps.DeleteFunc(t.pins, func(pinned, _ uint64) bool { return seq == 0 || seq == pinned })
 }
 
-// forget deletes the reactions to messages, and their pins.
-func (t *talk) forget(from, through uint64) {
-	maps.DeleteFunc(t.thoughts, func(seq uint64, _ map[string]thought) bool { return seq >= from && seq <= through })
-	maps.DeleteFunc(t.pins, func(seq, _ uint64) bool { return seq >= from && seq <= through })
-}
-
 // stands reports whether a message exists and was not revoked.
 func (t *talk) stands(seq uint64) bool { return t.said[seq] != nil && t.said[seq].content != nil }
 
