@@ -64,6 +64,8 @@ type Result struct {
 	Err   *Error
 
 	Rows, Bytes int // read from the store or written; charged to the caller's budget
+	Written     int // the part of Bytes that was written
+	Effects     int // events and tells; charged, too
 }
 
 // A Position is the state of a log for one viewer, in the durable view.

@@ -165,10 +165,13 @@ func TestAResultSaysWhatItTook(t *testing.T) {
 		t.Errorf("one entity: %d rows, %d bytes; with another: %d, %d", one.Rows, one.Bytes, asking.Rows, asking.Bytes)
 	}
 	var wrote entity.Result
-	n.Submit(n.call(&DoRequest{CounterId: 1, Acts: []*Act{Write(50)}}), func(r entity.Result) { wrote = r })
+	n.Submit(n.call(&DoRequest{CounterId: 1, Acts: []*Act{Write(50), Say("x"), To(2, Add("a"))}}), func(r entity.Result) { wrote = r })
 	n.settle()
 	if wrote.Rows < 50 || wrote.Bytes < 50 {
 		t.Errorf("50 rows were written, and the result says %d, %d bytes", wrote.Rows, wrote.Bytes)
+	}
+	if wrote.Written < 50 || wrote.Effects != 2 {
+		t.Errorf("Written = %d, Effects = %d, want at least 50, and 2", wrote.Written, wrote.Effects)
 	}
 }
 

@@ -72,6 +72,9 @@ func AddressOf(ip netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(ip, bits).Masked()
 }
 
+// SiteOf is like AddressOf, but returns the largest IPv6 network that one customer usually has.
+func SiteOf(ip netip.Addr) netip.Prefix { return networkOf(AddressOf(ip.Unmap())) }
+
 // Stranger returns a caller for the queries of somebody who is not signed in. Queries take turns by
 // caller, so one address cannot fill the queue of all others.
 func Stranger(t entity.Tenant, ip netip.Addr) entity.Caller {

@@ -188,3 +188,16 @@ func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
 		t.Errorf("wait = %v without a limit, want 0", got)
 	}
 }
+
+func TestManyMessagesInOneRequestDelayTheNext(t *testing.T) {
+	now := func() time.Time { return time.Unix(1_700_000_000, 0) }
+	for done, waits := range map[entity.Result]bool{{Effects: 3, Written: 50_000}: false, {Effects: 100}: true, {Written: 240_000}: true} {
+		l, p := NewRequests(), oneASecond()
+		for range 3 {
+			l.Charge(User{1, 1}, p, done, now)
+		}
+		if got := l.Take(User{1, 1}, p, now()); (got > 0) != waits {
+			t.Errorf("after %+v: wait = %v, want one: %v", done, got, waits)
+		}
+	}
+}

@@ -35,6 +35,12 @@ func DeviceOf(c entity.Caller) User {
 	return User{c.Tenant, 1<<63 | entity.UserNumber(c.Tenant, c.User+"/"+c.Device)}
 }
 
+// RefusedOf identifies all refused tokens of the caller's user, as if they were one more device.
+func RefusedOf(c entity.Caller) User {
+	c.Device = "refused tokens" // No id of a device has a space.
+	return DeviceOf(c)
+}
+
 // A request costs one token, plus one for every rowsOfToken rows or bytesOfToken bytes
 // that it reads or writes, whichever is more. Sending a message or reading a page of
 // history costs one token. Requests that look at hundreds of conversations cost more:
@@ -42,6 +48,12 @@ func DeviceOf(c entity.Caller) User {
 const (
 	rowsOfToken  = 2000
 	bytesOfToken = 1 << 20
+
+	// What stays or makes work for others costs more: a token for every writtenOfToken bytes that are
+	// written, or effectsOfToken events and tells. One message has less of both; forwarding a
+	// hundred costs at least 25 tokens more.
+	writtenOfToken = 64 << 10
+	effectsOfToken = 4
 
 	// maxDebt is the longest time that a user has to wait because of earlier expensive
 	// requests. The cost of a request is counted after it has run.
@@ -67,7 +79,7 @@ func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Dura
 // Charge takes the tokens that a request costs in addition to its first one. Call it after
 // the request has run. The bucket may go into debt, which delays the user's next requests.
 func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func() time.Time) {
-	more := max(done.Rows/rowsOfToken, done.Bytes/bytesOfToken)
+	more := max(done.Rows/rowsOfToken, done.Bytes/bytesOfToken, done.Written/writtenOfToken, done.Effects/effectsOfToken)
 	if more == 0 {
 		return
 	}
