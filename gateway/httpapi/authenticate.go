@@ -62,6 +62,10 @@ type device struct {
 	dated bool
 }
 
+func (x *exchange) device() device {
+	return device{limit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
+}
+
 // registeredFor is how long a device remains in the cache. An hour: what a tenant requires of its
 // users can depend on the time, for example the terms.
 const registeredFor = time.Hour
@@ -72,6 +76,10 @@ type registration struct {
 	until    int64 // Unix seconds; 0: the device is not registered
 	since    int64
 	signOuts uint32 // the value of Deps.SignOuts before the check
+
+	// Tokens that were issued before this time were refused at their last use. That only decides who
+	// pays for their next check.
+	refusedBefore int64
 }
 
 // connectName is the method that registers a user and their device. A WebSocket session
@@ -103,7 +111,7 @@ func (d *Door) register(x *exchange) *problem {
 	if x.caller.Key() != "" {
 		return d.announce(x)
 	}
-	key, signOuts := device{limit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}, d.signOuts(x.caller)
+	key, signOuts := x.device(), d.signOuts(x.caller)
 	known := d.registrations.Get(key)
 	if d.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since {
 		return nil
@@ -111,6 +119,7 @@ func (d *Door) register(x *exchange) *problem {
 	req := &pb.ConnectDeviceRequest{}
 	x.lease.Describe(req)
 	reply, p := d.await(&entity.Call{Method: d.connect, To: x.caller.Ref(), Caller: x.caller, Req: req}, 0)
+	d.checked(x, p)
 	switch {
 	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token. In HTTP, this is Unauthorized.
 		return refuse(entity.Unauthorized, "%s", p.Detail)
@@ -125,6 +134,22 @@ func (d *Door) register(x *exchange) *problem {
 		}
 		return refusal(restricted)
 	}
-	d.registrations.Put(key, registration{d.now().Add(registeredFor).Unix(), x.lease.Issued, signOuts})
+	until := d.now().Add(registeredFor).Unix()
+	d.registrations.Update(key, func(r registration) registration {
+		return registration{until, x.lease.Issued, signOuts, r.refusedBefore}
+	})
 	return nil
+}
+
+// checked remembers whether the user's entity has refused a token.
+func (d *Door) checked(x *exchange, p *problem) {
+	d.registrations.Update(x.device(), func(r registration) registration {
+		switch {
+		case p == nil:
+			r.refusedBefore = min(r.refusedBefore, x.lease.Issued)
+		case p.Code == entity.Unauthorized.String(), p.Code == entity.Expired.String():
+			r.refusedBefore = max(r.refusedBefore, x.lease.Issued+1)
+		}
+		return r
+	})
 }

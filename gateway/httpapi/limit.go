@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"time"
+
 	"kith/actors/entity"
 	"kith/gateway/limit"
 )
@@ -13,10 +15,7 @@ func (d *Door) limited(next step) step {
 		if p == nil {
 			return refuse(entity.Unauthorized, "this server does not serve the token's tenant")
 		}
-		wait := d.requests.Take(limit.UserOf(x.caller), p, d.now())
-		if wait > 0 && x.route.method.Urgent {
-			wait = d.requests.Take(limit.DeviceOf(x.caller), p, d.now())
-		}
+		wait := d.take(x, p)
 		if wait == 0 {
 			return next(x)
 		}
@@ -25,4 +24,17 @@ func (d *Door) limited(next step) step {
 		refusal.Limit, refusal.retryAfter = most, wait
 		return refusal
 	}
+}
+
+// take counts a request, or returns how long it has to wait. A token that was refused costs its user
+// nothing more, because they have no way to stop whoever has it.
+func (d *Door) take(x *exchange, p *entity.Policy) time.Duration {
+	if x.lease.Issued < d.registrations.Get(x.device()).refusedBefore {
+		return d.requests.Take(limit.RefusedOf(x.caller), p, d.now())
+	}
+	wait := d.requests.Take(limit.UserOf(x.caller), p, d.now())
+	if wait > 0 && x.route.method.Urgent {
+		return d.requests.Take(limit.DeviceOf(x.caller), p, d.now())
+	}
+	return wait
 }

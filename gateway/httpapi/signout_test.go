@@ -144,3 +144,27 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 		}
 	}
 }
+
+// The phone has signed in again, and a thief has its old token.
+func TestADeadTokenDoesNotUseUpTheLimitOfItsUser(t *testing.T) {
+	w := start(t, nil)
+	w.mu.Lock()
+	limit.RequestsPerMinute.Set(&w.policy, 30)
+	limit.RequestBurst.Set(&w.policy, 3)
+	w.mu.Unlock()
+	out := &strict{node: w.node}
+	w.door.submitter = out
+	stolen := w.issued(t, "Messages.Send", "", time.Hour)
+	for range 2 {
+		out.refuse.Store(entity.Errorf(entity.Unauthorized, "this device was signed out"))
+		for range 4 {
+			do(t, stolen)
+		}
+		resp, body := do(t, stolen)
+		wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
+		out.refuse.Store(nil)
+		if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+			t.Fatalf("status = %d for the owner, want 200: %s", resp.StatusCode, body)
+		}
+	}
+}
