@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -16,70 +15,96 @@ import (
 
 // bodies are buffers for the bodies of requests. They grow with the received data, not
 // with the announced length. The garbage collector empties the pool.
-var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+var bodies = sync.Pool{New: func() any { return new(buffer) }}
+
+const (
+	// maxOpenBytes bounds the body of a method that needs no token. 16 KiB: the answer of the largest
+	// passkey has a third of that.
+	maxOpenBytes = 16 << 10
+	// leastBufferBytes is enough for a usual message.
+	leastBufferBytes = 512
+)
 
 // slowBody is the time after which a server key is checked again: it may have been revoked meanwhile.
 const slowBody = 100 * time.Millisecond
 
 // received reads the body of a request. This happens after authentication, so that an
-// unauthenticated client can make the server store no more than a header. If the method needs no
-// token, the connection can be closed to make room until the body is there.
+// unauthenticated client can make the server store no more than a header. Until the body is there,
+// the connection can be closed to make room: no limit of its user has counted it yet.
 func (d *Door) received(next step) step {
 	return func(x *exchange) *problem {
-		b := bodies.Get().(*bytes.Buffer)
+		b := bodies.Get().(*buffer)
 		defer func() {
-			b.Reset()
+			*b = (*b)[:0]
 			bodies.Put(b)
 		}()
-		c := x.ctx.Conn().(*conn)
-		if !x.route.method.Open {
-			c.work()
+		c, most := x.ctx.Conn().(*conn), wire.MaxMessageBytes
+		if x.route.method.Open {
+			most = maxOpenBytes
 		}
 		if err := c.SetReadDeadline(time.Now().Add(d.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just closed to make room for another.
 		}
-		if p := receive(b, &x.ctx.Request); p != nil {
+		if p := receive(b, &x.ctx.Request, most); p != nil {
 			return p
 		}
-		if x.route.method.Open {
-			c.work()
-		}
+		c.work()
 		if x.allowed != nil && time.Since(x.began) > slowBody {
 			if p := x.allowed(); p != nil {
 				return p
 			}
 		}
-		x.body, x.began = b.Bytes(), time.Now()
+		x.body, x.began = *b, time.Now()
 		return next(x)
 	}
 }
 
 // receive reads the body of r into b. After a refusal the connection is closed, because
 // the rest of the body is still to come.
-func receive(b *bytes.Buffer, r *fasthttp.Request) *problem {
+func receive(b *buffer, r *fasthttp.Request, most int) *problem {
 	announced := r.Header.ContentLength() // Negative: chunked, or no body.
-	if announced > wire.MaxMessageBytes {
-		return largeBody()
+	if announced > most {
+		return largeBody(most)
 	}
 	if !r.IsBodyStream() {
 		return nil
 	}
-	_, err := b.ReadFrom(io.LimitReader(r.BodyStream(), wire.MaxMessageBytes+1))
+	err := b.fill(r.BodyStream(), most+1)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return tardy()
-	case b.Len() > wire.MaxMessageBytes:
-		return largeBody()
-	case err != nil, announced >= 0 && b.Len() != announced: // fasthttp does not notice if the stream ends before the body.
+	case len(*b) > most:
+		return largeBody(most)
+	case err != nil, announced >= 0 && len(*b) != announced: // fasthttp does not notice if the stream ends before the body.
 		return invalidBody()
 	}
 	_ = r.CloseBodyStream() // It cannot fail: the body was read to its end.
 	return nil
 }
 
-func largeBody() *problem {
-	p := refuse(entity.TooLarge, "the body may have at most %d bytes", wire.MaxMessageBytes)
-	p.Limit = wire.MaxMessageBytes
+// A buffer never grows beyond what it may hold. A bytes.Buffer would take twice as much.
+type buffer []byte
+
+// fill reads until r ends, or b has most bytes.
+func (b *buffer) fill(r io.Reader, most int) error {
+	for len(*b) < most {
+		if len(*b) == cap(*b) {
+			*b = append(make(buffer, 0, min(most, max(leastBufferBytes, 2*len(*b)))), *b...)
+		}
+		n, err := r.Read((*b)[len(*b):min(most, cap(*b))])
+		switch *b = (*b)[:len(*b)+n]; {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+func largeBody(most int) *problem {
+	p := refuse(entity.TooLarge, "the body may have at most %d bytes", most)
+	p.Limit = most
 	return p
 }
 

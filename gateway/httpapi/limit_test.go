@@ -99,6 +99,22 @@ func TestARequestUnderWayKeepsItsPlace(t *testing.T) {
 	}
 }
 
+func TestAnUnfinishedBodyMakesRoomDespiteItsToken(t *testing.T) {
+	w := prepare(t, func(c *Config) { c.MaxConns = 1 })
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	taken := make(chan struct{}, 2)
+	w.listen(t, &watched{ln, taken})
+	head := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Length: 65000\r\nAuthorization: Bearer " + w.token(t, "one", "eve", "phone")
+	if _, err := io.WriteString(w.dial(t), head+"\r\n\r\n"+hello); err != nil {
+		t.Fatal(err)
+	}
+	<-taken
+	get(t, w.dial(t), "")
+}
+
 func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
 	w := start(t, func(c *Config) { c.MaxConns, c.MaxConnsPerIP = 40, 5 })
 	flood := func() {

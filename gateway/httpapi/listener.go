@@ -35,8 +35,8 @@ const (
 )
 
 // listener counts connections, in total and by address. If there is no room for a new
-// connection, it closes an older one that has no request in progress or whose caller is
-// not authenticated yet. If there is none, it closes the new connection without a
+// connection, it closes an older one that has no request in progress or whose request is
+// not complete yet. If there is none, it closes the new connection without a
 // response, because writing one could block and would cost the server more than the
 // attacker. fasthttp itself does not count IPv6 addresses, and stops when the process
 // runs out of file descriptors.

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"io"
 	"net"
+	"net/http"
 	"runtime"
 	"strings"
 	"sync"
@@ -99,5 +100,34 @@ func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 				t.Errorf("%d bytes are held for each connection, want at most %d", each, mostHeld)
 			}
 		})
+	}
+}
+
+func TestABodyWithoutATokenIsSmall(t *testing.T) {
+	w := start(t, nil)
+	for _, announced := range []int64{20_000, -1} {
+		r := w.request(t, "SignIn.Finish", strings.Repeat("x", 20_000))
+		r.ContentLength = announced
+		resp, body := do(t, r)
+		wantProblem(t, resp, body, http.StatusRequestEntityTooLarge, "too_large")
+	}
+}
+
+func TestABodyTakesNoMoreMemoryThanItsLimit(t *testing.T) {
+	w, size := prepare(t, nil), make(chan int, 1)
+	w.door.routes[methodPath+"Messages.Send"].serve = w.door.received(func(x *exchange) *problem {
+		size <- cap(x.body)
+		return nil
+	})
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.listen(t, ln)
+	r := w.request(t, "Messages.Send", strings.Repeat("x", 65_500))
+	r.ContentLength = -1 // The server has to expect more.
+	do(t, r)
+	if got := <-size; got > 65<<10 {
+		t.Errorf("its buffer has %d bytes, want about 64 KiB", got)
 	}
 }
