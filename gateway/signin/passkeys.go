@@ -3,9 +3,11 @@ package signin
 import (
 	"cmp"
 	"encoding/json"
+	"math/big"
 	"net"
 
 	"github.com/go-webauthn/webauthn/protocol"
+	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 	"github.com/go-webauthn/webauthn/webauthn"
 
 	"kith/actors/entity"
@@ -14,6 +16,10 @@ import (
 
 // maxPasskeyBytes bounds what is stored of a passkey. One with RSA and the longest id has 3 KB.
 const maxPasskeyBytes = 8 << 10
+
+// maxModulusBits bounds an RSA key. Devices use 2,048. Anybody can ask for a signature to be checked, which
+// takes 200 ms with the largest key that would fit.
+const maxModulusBits = 4096
 
 // relyingParty requires that the device checks a face, a finger or a PIN, so a passkey is two factors.
 func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
@@ -135,9 +141,11 @@ func (v *visit) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error)
 		return nil, err
 	}
 	made, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
-	if err != nil {
+	if err != nil || !cheap(made.Response.AttestationObject.AuthData.AttData.CredentialPublicKey) {
 		return nil, errPasskey
 	}
+	// No attestation was asked for, and its certificates could have keys of any size.
+	made.Response.AttestationObject.Format, made.Response.AttestationObject.AttStatement = string(protocol.AttestationFormatNone), nil
 	key, err := party.CreateCredential(keyring{account: account{user: v.Caller.User}}, session, made)
 	if err != nil {
 		return nil, errPasskey
@@ -149,4 +157,11 @@ func (v *visit) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error)
 	c := t.Proves.Credential
 	c.Name, c.Verifier, c.Uses = v.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount
 	return t.Proves, nil
+}
+
+// cheap reports whether a public key is valid, and its signatures are quick to check.
+func cheap(public []byte) bool {
+	key, err := webauthncose.ParsePublicKey(public)
+	rsa, _ := key.(webauthncose.RSAPublicKeyData)
+	return err == nil && new(big.Int).SetBytes(rsa.Modulus).BitLen() <= maxModulusBits
 }

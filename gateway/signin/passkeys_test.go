@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/binary"
@@ -22,6 +23,8 @@ type passkey struct {
 	user, origin string
 	flags        protocol.AuthenticatorFlags
 	uses         uint32
+	public       map[int]any // as COSE writes it
+	format       string      // of the attestation, which is empty
 }
 
 const passkeyID = "sixteen bytes id"
@@ -32,11 +35,11 @@ func (k passkey) proof(t *testing.T, ceremony, challenge, options string) *pb.Pr
 	client := fmt.Appendf(nil, `{"type":"webauthn.%s","challenge":%q,"origin":%q}`, ceremony, asked.Challenge, k.origin)
 	site, seen := sha256.Sum256([]byte("chat.example")), sha256.Sum256(client)
 	data := binary.BigEndian.AppendUint32(append(site[:], byte(k.flags)), k.uses)
-	public, err := webauthncbor.Marshal(map[int]any{1: 1, 3: -8, -1: 6, -2: []byte(k.key.Public().(ed25519.PublicKey))})
+	public, err := webauthncbor.Marshal(k.public)
 	must(t, err)
 	made := slices.Concat(data, make([]byte, 17), []byte{byte(len(passkeyID))}, []byte(passkeyID), public)
 	made[len(site)] |= byte(protocol.FlagAttestedCredentialData)
-	attestation, err := webauthncbor.Marshal(map[string]any{"fmt": "none", "attStmt": map[string]any{}, "authData": made})
+	attestation, err := webauthncbor.Marshal(map[string]any{"fmt": k.format, "attStmt": map[string]any{}, "authData": made})
 	must(t, err)
 	id := encoding.EncodeToString([]byte(passkeyID))
 	answer, err := json.Marshal(map[string]any{"id": id, "rawId": id, "type": "public-key", "response": map[string]protocol.URLEncodedBase64{
@@ -48,11 +51,15 @@ func (k passkey) proof(t *testing.T, ceremony, challenge, options string) *pb.Pr
 }
 
 func (a *app) makes(origin string) (passkey, *pb.AddCredentialRequest) {
-	_, key, err := ed25519.GenerateKey(nil)
+	public, key, err := ed25519.GenerateKey(nil)
 	must(a.t, err)
-	k := passkey{key, a.tokens.UserId, origin, protocol.FlagUserPresent | protocol.FlagUserVerified, 0}
+	k := passkey{key, a.tokens.UserId, origin, protocol.FlagUserPresent | protocol.FlagUserVerified, 0, map[int]any{1: 1, 3: -8, -1: 6, -2: []byte(public)}, "none"}
+	return k, a.offers(k)
+}
+
+func (a *app) offers(k passkey) *pb.AddCredentialRequest {
 	asked := a.do(&pb.NewPasskeyRequest{}).(*pb.NewPasskeyResponse)
-	return k, &pb.AddCredentialRequest{Proof: k.proof(a.t, "create", asked.Challenge, asked.Options)}
+	return &pb.AddCredentialRequest{Proof: k.proof(a.t, "create", asked.Challenge, asked.Options)}
 }
 
 func (a *app) signs(k passkey) *pb.Proof {
@@ -90,4 +97,16 @@ func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
 	hers.uses = 5
 	laptop.finish(laptop.second(laptop.code(annMail), laptop.signs(hers)))
 	laptop.refused(with(laptop.signs(hers)), entity.Denied) // Its counter stands still, so this is a copy.
+}
+
+func TestAPasskeyCannotMakeItsCheckExpensive(t *testing.T) {
+	eve := newWorld(t).app().signIn(annMail)
+	rsa := func(bits int) map[int]any {
+		return map[int]any{1: 3, 3: -257, -1: bytes.Repeat([]byte{0xff}, bits/8), -2: []byte{1, 0, 1}}
+	}
+	k, _ := eve.makes(page)
+	k.public = rsa(8192)
+	eve.refused(eve.offers(k), entity.Denied)
+	k.public, k.format = rsa(4096), "packed" // It would be refused if the attestation were checked.
+	eve.do(eve.offers(k))
 }
