@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 	"sync"
@@ -86,6 +87,16 @@ func TestAFloodEndsBeforeAnythingIsWritten(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheNetworksOfOneLineShareTheirCodes(t *testing.T) {
+	eve := newWorld(t, "codes_per_address", 1).app()
+	eve.from = netip.MustParseAddr("2001:db8:1:1::1")
+	eve.code(annNumber)
+	eve.from = netip.MustParseAddr("2001:db8:1:2::1")
+	eve.refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
+	eve.from = netip.MustParseAddr("2001:db8:2:2::1")
+	eve.code(annMail)
 }
 
 func TestCodesThatPeopleUseDoNotCloseTheirRange(t *testing.T) {

@@ -15,7 +15,7 @@ var (
 	requestsPerMinute = entity.NewCount("sign_in_requests_per_minute", 120, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds the requests to sign in from one IP address; 0: no limit. 120: four devices can show a QR code at once."})
 	codesPerAddress = entity.NewCount("codes_per_address", 20, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
-		About: "bounds the codes and the new accounts with a password that one IP address asks for in an hour; 0: no limit."})
+		About: "bounds the codes and the new accounts with a password that one IPv4 address or IPv6 /48 asks for in an hour; 0: no limit."})
 	codesPerPrefix = entity.NewCount("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
 	paidCodes = entity.NewCount("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
@@ -59,7 +59,7 @@ func (v *visit) requests() budget {
 }
 
 func (v *visit) newcomers() budget {
-	return budget{v.budgets.addresses, "new " + limit.AddressOf(v.From).String(), limit.Per(codesPerAddress.Of(v.Policy), time.Hour), "attempts from your network"}
+	return budget{v.budgets.addresses, "new " + limit.SiteOf(v.From).String(), limit.Per(codesPerAddress.Of(v.Policy), time.Hour), "attempts from your network"}
 }
 
 func (v *visit) prefix(digits string) budget {

@@ -56,22 +56,16 @@ func newHashing() *hashing {
 	}
 }
 
-// siteBits is the length of the largest IPv6 prefix that one customer usually has.
-const siteBits = 48
-
 func (h *hashing) do(ctx context.Context, from netip.Addr, known bool, hash func() error) error {
 	busy := entity.Errorf(entity.Overloaded, "too many people sign in with a password just now; try again in a moment")
 	queue := h.queue
 	if known {
 		queue = h.reserve
 	}
-	if site, err := from.Unmap().Prefix(siteBits); err == nil {
-		from = site.Addr()
-	}
-	if !h.addresses.Take(limit.AddressOf(from)) {
+	if !h.addresses.Take(limit.SiteOf(from)) {
 		return busy
 	}
-	defer h.addresses.Release(limit.AddressOf(from))
+	defer h.addresses.Release(limit.SiteOf(from))
 	select {
 	case queue <- struct{}{}:
 		defer func() { <-queue }()
