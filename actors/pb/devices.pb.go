@@ -1033,6 +1033,7 @@ type Login struct {
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
 	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"` // A hash of the id of the request that has rotated it last.
+	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`  // It has created the account, and was not rotated yet.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1086,6 +1087,13 @@ func (x *Login) GetRequest() uint64 {
 		return x.Request
 	}
 	return 0
+}
+
+func (x *Login) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
 }
 
 // SignedOut lists the tokens of a user that are no longer valid.
@@ -1268,11 +1276,12 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\fconnected_at\x18\x06 \x01(\x03R\vconnectedAt\x12\x1b\n" +
 	"\tissued_at\x18\a \x01(\x03R\bissuedAt\x12*\n" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
-	"\x04city\x18\t \x01(\tR\x04city:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"O\n" +
+	"\x04city\x18\t \x01(\tR\x04city:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"i\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
-	"\arequest\x18\x03 \x01(\x06R\arequest\"\xfa\x01\n" +
+	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x18\n" +
+	"\acreated\x18\x04 \x01(\bR\acreated\"\xfa\x01\n" +
 	"\tSignedOut\x123\n" +
 	"\adevices\x18\x01 \x03(\v2\x19.kith.v1.SignedOut.DeviceR\adevices\x12%\n" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/base32"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -101,7 +102,11 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 		return entry{user: t.UserId, first: t.Proves, second: second}, err
 	}
 	if req.Proof.GetChallenge() == "" {
-		return v.byPassword(req)
+		in, err := v.byPassword(req)
+		if err == nil && req.RequestId != "" { // A password has no challenge by which a repeat could be known.
+			in.first.Id = binary.BigEndian.Uint64(v.tickets.mac("proof", fmt.Appendf(nil, "%q %q %q", v.device, in.user, req.RequestId)))
+		}
+		return in, err
 	}
 	in, err := v.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_WAIT)
 	if err != nil || in.user != "" {

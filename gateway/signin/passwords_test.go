@@ -85,3 +85,14 @@ func TestAResetTakesAWeekAndAnyDeviceStopsIt(t *testing.T) {
 		laptop.signIn(annMail).inside(ann, !stopped)
 	}
 }
+
+func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
+	ann := newWorld(t, "password_sign_up", true).app()
+	first := ann.finish(signUp(gardener)).GetTokens()
+	if !ann.finish(signUp(gardener)).Created {
+		t.Error("the second reply does not say that the account is new")
+	}
+	next := ann.do(&pb.RefreshRequest{RequestId: "2", RefreshToken: first.RefreshToken}).(*pb.RefreshResponse).Tokens
+	ann.refused(signUp(gardener), entity.Expired)
+	ann.do(&pb.RefreshRequest{RequestId: "3", RefreshToken: next.RefreshToken})
+}

@@ -51,7 +51,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 {
-		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City)}, nil // The first reply was lost.
+		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
 	}
 	account, _ := user.Accounts.Get(tx)
 	created := req.Create && account.GetCreatedAt() == 0
@@ -72,7 +72,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	}
 	meet(tx, req)
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
-	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id}, req.City), Created: created}, nil
+	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created}, req.City), Created: created}, nil
 }
 
 // missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
