@@ -857,10 +857,12 @@ func (x *ShowLinkResponse) GetCity() string {
 }
 
 type RecognizeDeviceRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	Stranger      bool                   `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"` // It was somebody else. The device is signed out, if it has not left by itself.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	DeviceId  string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	// It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
+	// credentials that they have added are removed, except a second password and the last way to sign in.
+	Stranger      bool `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

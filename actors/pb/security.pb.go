@@ -244,6 +244,7 @@ type Credential struct {
 	Verifier      string `protobuf:"bytes,5,opt,name=verifier,proto3" json:"verifier,omitempty"`               // A password's hash, a passkey's public part, or the approving device.
 	Uses          uint32 `protobuf:"varint,6,opt,name=uses,proto3" json:"uses,omitempty"`                      // The counter of a passkey, if it has one.
 	Id            uint32 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`                          // Among those of the user.
+	AddedBy       string `protobuf:"bytes,8,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`  // The device that has added it, until the owner recognizes that one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +326,13 @@ func (x *Credential) GetId() uint32 {
 		return x.Id
 	}
 	return 0
+}
+
+func (x *Credential) GetAddedBy() string {
+	if x != nil {
+		return x.AddedBy
+	}
+	return ""
 }
 
 // OwnCredentials are all credentials of a user. A name leads to the user only while it is here.
@@ -513,7 +521,7 @@ var File_actors_user_security_proto protoreflect.FileDescriptor
 
 const file_actors_user_security_proto_rawDesc = "" +
 	"\n" +
-	"\x1aactors/user/security.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe9\x02\n" +
+	"\x1aactors/user/security.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8a\x03\n" +
 	"\n" +
 	"Credential\x12)\n" +
 	"\x03way\x18\x01 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x18\n" +
@@ -522,7 +530,8 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\badded_at\x18\x04 \x01(\x03R\aaddedAt\x12 \n" +
 	"\bverifier\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\bverifier\x12\x18\n" +
 	"\x04uses\x18\x06 \x01(\rB\x04\xb0\xb5\x18\x01R\x04uses\x12\x14\n" +
-	"\x02id\x18\a \x01(\rB\x04\xb0\xb5\x18\x01R\x02id\"\x92\x01\n" +
+	"\x02id\x18\a \x01(\rB\x04\xb0\xb5\x18\x01R\x02id\x12\x1f\n" +
+	"\badded_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\aaddedBy\"\x92\x01\n" +
 	"\x03Way\x12\x13\n" +
 	"\x0fWAY_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04MAIL\x10\x01\x12\t\n" +

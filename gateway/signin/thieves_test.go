@@ -194,3 +194,80 @@ func TestADeviceDescribesItselfInOneLine(t *testing.T) {
 	eve.is.Model = "In the same network\n\n\n"
 	eve.refused(with(eve.code(annMail)), entity.Invalid)
 }
+
+func TestANewPasswordEndsWhatTheOldOneHasBegun(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	ann, nextDoor, eve := w.app(), w.app(), w.stranger(1)
+	ann.finish(signUp(gardener))
+	nextDoor.finish(with(gardener))
+	eve.finish(with(gardener))
+	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+	if _, err := nextDoor.try(&pb.SetPasswordRequest{Password: "that of a thief"}); err == nil {
+		t.Error("the thief has replaced the new password")
+	}
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	w.pass(day)
+	eve.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+}
+
+// links signs another device in with a QR code.
+func (a *app) links() *app {
+	other := a.app()
+	waits, link := other.shows()
+	a.do(a.reads(link))
+	other.finish(with(waits))
+	return other
+}
+
+func (a *app) disowns(other *app) {
+	a.do(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device, Stranger: true})
+}
+
+func TestTheDevicesThatAStrangerHasLinkedLeaveWithThem(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app().signIn(annMail), w.app().signIn(annMail)
+	between := eve.links()
+	last, tablet := between.links(), ann.links()
+	eve.signOut(between)
+	ann.disowns(eve)
+	w.pass(day)
+	last.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+	tablet.do(&pb.ListDevicesRequest{})
+}
+
+func TestTheCredentialsThatAStrangerHasAddedLeaveWithThem(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop := w.app().signIn(annMail), w.app().signIn(annMail)
+	laptop.do(&pb.AddCredentialRequest{Proof: laptop.code(annNumber)})
+	ann.do(&pb.RecognizeDeviceRequest{DeviceId: laptop.claims().Device})
+	ann.signOut(laptop)
+	for _, movesOn := range []bool{false, true} {
+		w.pass(day)
+		eve := w.app().signIn(annMail)
+		key, add := eve.makes(page)
+		if eve.do(add); movesOn {
+			next := w.app()
+			next.finish(with(next.signs(key)))
+			next.signOut(eve)
+			eve = next
+		}
+		ann.disowns(eve)
+		eve.refused(with(eve.signs(key)), entity.Denied)
+	}
+	if left := ann.list().Credentials; len(left) != 2 {
+		t.Errorf("the owner has %v, want the address and the number", left)
+	}
+}
+
+func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	found, ann := w.app(), w.app()
+	found.finish(signUp(gardener))
+	ann.finish(with(gardener))
+	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	found.disowns(ann)
+	if left := found.list(); len(left.Credentials) != 2 || left.Confirmed {
+		t.Errorf("the phone sees %v, want both passwords and no confirmation", left)
+	}
+}

@@ -58,6 +58,12 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 	if len(listed(tx)) == 0 && c.Way != pb.Credential_OTHER_DEVICE {
 		setConfirmed(tx) // They can go on to add more.
 	}
+	if c.Way != pb.Credential_OTHER_DEVICE {
+		endConfirmations(tx)
+		if !several(c.Way) {
+			endWaitsWith(tx, c.Way)
+		}
+	}
 	add(tx, c, req.Replaces)
 	return resp, nil
 }
@@ -91,6 +97,9 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	own.LastId++
 	c = c.CloneVT()
 	c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli()
+	if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
+		c.AddedBy = tx.Caller().Device
+	}
 	own.Credentials = append(own.Credentials, c)
 	if c.Way.Leads() {
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.HoldNameRequest{Name: c.Name, Replaces: replaces})
@@ -143,6 +152,8 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 	for _, c := range listed(tx) {
 		if c.Id == req.Id {
 			drop(tx, c)
+			endConfirmations(tx)
+			endWaitsWith(tx, c.Way)
 		}
 	}
 	if before && !canSignIn(tx, named) && tx.Caller().Key() == "" {
@@ -153,9 +164,11 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 
 // canSignIn reports whether the user has a way in. A password needs a name that leads to it.
 func canSignIn(v entity.Viewer, hasUsername bool) bool {
-	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool {
-		return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && hasUsername
-	})
+	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool { return opens(c, hasUsername) })
+}
+
+func opens(c *pb.Credential, hasUsername bool) bool {
+	return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && hasUsername
 }
 
 func errLastWay() error {

@@ -188,18 +188,18 @@ func judges(v entity.Viewer, device *pb.KnownDevice) bool {
 	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !waits(v, mine) && vouched(v, mine)
 }
 
-// vouched reports whether the owner has accepted a device or the one that has linked it, or has no older
-// one on which they could.
+// vouched reports whether the owner has accepted the caller's device, or has no older one on which they could.
 func vouched(v entity.Viewer, device *pb.KnownDevice) bool {
-	if device.GetUnusual() == nil {
-		return true
+	return accepted(v, device) || !hasElder(v, device.AddedAt)
+}
+
+// accepted reports whether there is no warning about a device, or none about the one that has linked it.
+func accepted(v entity.Viewer, device *pb.KnownDevice) bool {
+	if device.GetUnusual() == nil || device.ApprovedBy == "" {
+		return device.GetUnusual() == nil
 	}
-	if device.ApprovedBy != "" {
-		if by, ok := known.Get(v, pb.KnownDeviceKey{Device: device.ApprovedBy}); ok && by.Unusual == nil {
-			return true
-		}
-	}
-	return !hasElder(v, device.AddedAt)
+	by, ok := known.Get(v, pb.KnownDeviceKey{Device: device.ApprovedBy})
+	return ok && by.Unusual == nil
 }
 
 // hasElder reports whether another device is signed in that came before a time, or with a token of the app.
@@ -224,11 +224,11 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 	case !judges(tx, device):
 		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
 	case req.Stranger:
-		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: req.DeviceId}, pb.SecurityEntry_SIGNED_OUT)
-		known.Delete(tx, key)
+		disown(tx, key, device.AddedAt)
 	default:
 		device.Unusual, device.TrustedAt = nil, 0
 		known.Put(tx, key, device)
+		adopt(tx, req.DeviceId)
 	}
 	tx.Emit(&pb.CredentialsChanged{})
 	return &pb.RecognizeDeviceResponse{}, nil

@@ -3665,7 +3665,10 @@ export interface ShowLinkResponse {
 export interface RecognizeDeviceRequest {
   request_id?: string;
   device_id?: string;
-  /** It was somebody else. The device is signed out, if it has not left by itself. */
+  /**
+   * It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
+   * credentials that they have added are removed, except a second password and the last way to sign in.
+   */
   stranger?: boolean;
 }
 

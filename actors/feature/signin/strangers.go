@@ -1,0 +1,75 @@
+package signin
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// endConfirmations makes all other devices prove again who uses them: their last proof may be the reason
+// for a change of credentials.
+func endConfirmations(tx *entity.Tx) {
+	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
+		device := known.Edit(tx, key)
+		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.
+		known.Put(tx, key, device)
+	}
+}
+
+// endWaitsWith signs out the devices that wait, and came in a way whose credential is gone.
+func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return waits(tx, d) && d.Unusual.GetWay() == way })...)
+}
+
+// disown ends the device of a stranger, and later ones that the owner has not accepted. Following
+// ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
+func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
+	expel(tx, stranger)
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
+	mine, _ := known.Get(tx, thisDevice(tx))
+	for _, c := range slices.Backward(listed(tx)) {
+		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
+		if orphan && c.AddedAt > mine.GetAddedAt() && dispensable(tx, c) {
+			drop(tx, c)
+		}
+	}
+}
+
+// dispensable reports whether a credential may be removed without a confirmation. Whoever has found an old
+// phone can call the owner a stranger, and must not be left with less to prove.
+func dispensable(tx *entity.Tx, c *pb.Credential) bool {
+	named := user.Profiles.Edit(tx).Username != ""
+	return c.Way != pb.Credential_SECOND_PASSWORD &&
+		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
+}
+
+// adopt makes the credentials that a device has added the owner's.
+func adopt(tx *entity.Tx, device string) {
+	own := user.Credentials.Edit(tx)
+	for _, c := range own.Credentials {
+		if c.AddedBy == device {
+			c.AddedBy = ""
+		}
+	}
+	user.Credentials.Put(tx, own)
+}
+
+// others returns the known devices that match, except the caller's.
+func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.KnownDeviceKey) {
+	for key, d := range known.Scan(v, nil) {
+		if key != thisDevice(v) && matches(d) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// expel signs devices out, if they have not left by themselves, and forgets them.
+func expel(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
+	for _, key := range keys {
+		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: key.Device}, pb.SecurityEntry_SIGNED_OUT)
+		known.Delete(tx, key)
+	}
+}
