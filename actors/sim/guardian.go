@@ -33,7 +33,7 @@ func (d *driver) guard() {
 		return
 	}
 	born := func(years int) string { return d.w.core.Now().AddDate(-years, 0, 0).Format(time.DateOnly) }
-	plan("kim", "toy", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(9)}) // Too young even with a guardian.
+	plan("kim", "toy-4f1c09b27ad3e8", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(9)}) // Too young even with a guardian.
 	plan("eli", "watch", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 	plan("fay", "tablet", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(40)})
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
