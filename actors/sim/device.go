@@ -187,6 +187,10 @@ func (o *oracle) take(dev *device, item *pb.SyncedDialog) string {
 	t := o.talk(ref)
 	if len(t.members[dev.owner.User]) != entered {
 		has.through = item.Through // The user has joined again, but the dialog does not say so yet.
+		if t.pair.closed {         // Or a side that never had an event was closed, which the oracle does not count.
+			has.base = item.Through
+			clear(has.said)
+		}
 		return ""
 	}
 	if problem := o.follow(has, t, dev.owner.User, item); problem != "" {
