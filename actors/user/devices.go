@@ -3,7 +3,6 @@ package user
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"kith/actors/entity"
@@ -91,9 +90,6 @@ const maxDescriptionBytes = 128
 func ValidateDevice(fields ...string) error {
 	if slices.ContainsFunc(fields, func(s string) bool { return len(s) > maxDescriptionBytes }) {
 		return entity.Errorf(entity.TooLarge, "model, os, sdk and app can have at most %d bytes each", maxDescriptionBytes)
-	}
-	if slices.ContainsFunc(fields, func(s string) bool { return strings.ContainsFunc(s, steers) }) {
-		return entity.Errorf(entity.Invalid, "model, os, sdk and app must not contain control characters")
 	}
 	return nil
 }

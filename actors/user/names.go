@@ -26,7 +26,7 @@ func ValidateNames(g entity.Governed, first, last string) error {
 // ValidateOwnNames is stricter, because other people read these names.
 func ValidateOwnNames(g entity.Governed, first, last string) error {
 	switch {
-	case strings.ContainsFunc(first+last, steers):
+	case strings.ContainsFunc(first+last, Steers):
 		return entity.Errorf(entity.Invalid, "names must not contain control characters")
 	case !strings.ContainsFunc(first, shows):
 		return entity.Errorf(entity.Invalid, "a name needs a character that can be seen")
@@ -34,8 +34,8 @@ func ValidateOwnNames(g entity.Governed, first, last string) error {
 	return ValidateNames(g, first, last)
 }
 
-// steers reports whether a character breaks the line, or turns the text after it around.
-func steers(r rune) bool {
+// Steers reports whether a character breaks the line, or turns the text after it around.
+func Steers(r rune) bool {
 	const rightToLeftOverride = '\u202e'
 	return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) || r == rightToLeftOverride
 }

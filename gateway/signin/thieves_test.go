@@ -192,7 +192,7 @@ func TestStrangersLeaveRoomForThePasswordsOfKnownDevices(t *testing.T) {
 func TestADeviceDescribesItselfInOneLine(t *testing.T) {
 	eve := newWorld(t).app()
 	eve.is.Model = "In the same network\n\n\n"
-	eve.refused(with(eve.code(annMail)), entity.Invalid)
+	eve.refused(&pb.SendCodeRequest{To: annMail}, entity.Invalid)
 }
 
 func TestANewPasswordEndsWhatTheOldOneHasBegun(t *testing.T) {

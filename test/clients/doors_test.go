@@ -198,7 +198,12 @@ var trials = []trial{
 	{"Groups.Remove", toward("owner", nil), "invalid denied denied not_found not_found"},
 	{"Groups.Bans", of(nil), "ok ok denied not_found not_found"},
 	{"Groups.Unban", toward("stranger", nil), "ok ok denied not_found not_found"},
-	{"Groups.Leave", of(nil), "denied ok ok not_found not_found"},
+	{"Groups.Leave", func(w *world, caller string) object {
+		if caller == "owner" { // They stay to dissolve the group.
+			return object{"conversation_id": w.direct}
+		}
+		return object{"conversation_id": w.group}
+	}, "invalid ok ok not_found not_found"},
 	{"Groups.Dissolve", of(nil), "ok not_found not_found not_found not_found"},
 	{"Directs.Decline", request, "ok not_found not_found denied not_found"},
 	{"Directs.Open", func(w *world, caller string) object {
