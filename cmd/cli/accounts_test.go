@@ -27,9 +27,9 @@ func TestTheCookieIsHiddenAndUselessAlone(t *testing.T) {
 	if refused != nil {
 		t.Fatal(refused)
 	}
-	for range 3 { // Also within one second, the new token works and the old one does not.
+	for _, id := range []string{`"3"`, `"4"`, `"5"`} { // Also within one second, the new token works and the old one does not.
 		s.request(t, "Devices.SignOut", `{"device_id":"`+who.Device+`"}`, bearer(token)...).want(t, 200, "")
-		next := s.request(t, "SignIn.Finish", signUp).want(t, 200, "").field("access_token")
+		next := s.request(t, "SignIn.Finish", strings.Replace(signUp, `"1"`, id, 1)).want(t, 200, "").field("access_token")
 		s.request(t, "Devices.List", `{}`, bearer(token)...).want(t, 401, "")
 		token = next
 	}
