@@ -155,6 +155,6 @@ func (w *world) follow(look func()) {
 	w.core.Tick()
 	w.settle()
 	for _, t := range w.check.oracle.conversations {
-		t.later.setBack(w.core.Now().UnixMilli())
+		t.later.setBack(w.earlier, w.core.Now().UnixMilli())
 	}
 }

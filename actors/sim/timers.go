@@ -34,7 +34,10 @@ type later struct {
 // ending holds the time at which a message was sent, an upper bound for that time if the clock
 // was set back since, and how long the conversation keeps the message (0: for ever). All are in
 // milliseconds.
-type ending struct{ sent, past, kept int64 }
+type ending struct {
+	sent, past, kept int64
+	least            int64 // the time to which the clock was set back, which may be hours before past
+}
 
 // at returns when the message expires, according to what is known at the time now; 0: never.
 func (e ending) at(now int64) int64 { return e.after(now, e.kept) }
@@ -50,10 +53,10 @@ func (e ending) after(now, life int64) int64 {
 	return e.sent + life
 }
 
-// setBack records that all messages so far were sent by now.
-func (l *later) setBack(now int64) {
+// setBack records that all messages so far were sent by now, after the clock was set back to a time.
+func (l *later) setBack(to, now int64) {
 	for seq, e := range l.ends {
-		l.ends[seq] = ending{e.sent, min(e.past, now), e.kept}
+		l.ends[seq] = ending{e.sent, min(e.past, now), e.kept, min(e.least, to)}
 	}
 }
 
@@ -215,7 +218,7 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.AutoDeleteChanged:
 		t.later.kept = b.Seconds
 	case *pb.MessageSent:
-		t.later.ends[e.Seq] = ending{e.At, e.At, int64(t.later.kept) * 1000}
+		t.later.ends[e.Seq] = ending{e.At, e.At, int64(t.later.kept) * 1000, e.At}
 	case *pb.MessagesExpired:
 		if t.pair.clearing != nil {
 			return
@@ -225,7 +228,7 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 		for seq := range t.said {
 			end := t.later.ends[seq]
 			if end.sent > e.At && o.w.earlier != 0 { // The node may have noticed that before the oracle.
-				end.past = min(end.past, o.w.earlier)
+				end.past = min(end.past, end.least, o.w.earlier)
 			}
 			if seq >= b.From && seq <= b.Through && !due(end.at(e.At)) && !due(end.after(e.At, life)) {
 				o.w.fail("%s: message %d has expired too early, at %d; its time is %d (0: none)", t.ref, seq, e.At, end.at(e.At))
