@@ -17,6 +17,9 @@ var EraseMessages = entity.NewSwitch("account_delete_messages", true, entity.Set
 // messages of theirs.
 func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	SetDiscreet(tx, m, false)
+	if peer := Peer(tx, m); peer != nil {
+		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
+	}
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
 	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
 		info.ProtectedBy = slices.DeleteFunc(info.ProtectedBy, func(number uint32) bool { return number == m.Number })

@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -42,16 +44,17 @@ func Discreet(v entity.Viewer, m *pb.Member) bool {
 	return row.GetDiscreet()
 }
 
-// SignalOpenly sends a signal about the caller to the members who are not discreet. They are read
-// one by one if somebody is, so it is for small conversations.
-func SignalOpenly(tx *entity.Tx, body entity.Message) {
-	if Of(tx).GetDiscreet() == 0 {
+// SignalOpenly sends a signal about the caller to the members who are not discreet, except to some
+// user numbers, which are sorted. Members may be read one by one, so it is for small conversations.
+func SignalOpenly(tx *entity.Tx, body entity.Message, except []uint64) {
+	if Of(tx).GetDiscreet() == 0 && len(except) == 0 {
 		tx.Signal(body)
 		return
 	}
 	var users []uint64
 	for key := range Present.Scan(tx, nil) {
-		if m, _ := Members.Get(tx, pb.MemberKey(key)); !Discreet(tx, m) {
+		_, excepted := slices.BinarySearch(except, key.User)
+		if m, _ := Members.Get(tx, pb.MemberKey(key)); !excepted && !Discreet(tx, m) {
 			users = append(users, key.User)
 		}
 	}

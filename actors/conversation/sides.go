@@ -22,8 +22,8 @@ func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, as
 	} else if err := seat(tx, info, other, pb.Role_MEMBER, 1); err != nil {
 		return err
 	}
-	if asks {
-		info.Asked = info.NextNumber - 1
+	if info.Silent = info.NextNumber - 1; asks {
+		info.Asked = info.Silent
 	}
 	info.LatestFrom, info.Turns = 1, 1
 	Info.Put(tx, info)
@@ -108,7 +108,25 @@ func showMarker(tx *entity.Tx, m *pb.Member) {
 func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.Side, gone bool) {
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogTurnedRequest{
 		ConversationId: tx.Self().ID, Turn: info.Turns, Peer: peer, UserId: user, Side: side, Gone: gone,
+		Silent: info.Silent != 0 && Name(tx, info.Silent) == user,
+		Asks:   info.Turns == 1 && info.Asked != 0 && user == tx.Caller().User,
 	})
+}
+
+// Introduce gives a member their side for somebody who has the user id of the erased person with whom
+// they had this conversation. The arguments are those of Meet.
+func Introduce(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
+	info := Info.Edit(tx)
+	unwanted := side == pb.Side_CLOSED && (info.Asked == m.Number || len(m.Readable) == 0)
+	info.Silent, info.Asked = m.Number, 0
+	if asks {
+		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
+	}
+	Info.Put(tx, info)
+	if side == pb.Side_CLOSED && !present(m) {
+		return nil
+	}
+	return Turn(tx, m, side, unwanted)
 }
 
 // Peer returns the other person in a direct conversation, or nil if this is not one.

@@ -61,6 +61,7 @@ func TestAListLooksAtADirectOnce(t *testing.T) {
 func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	const dialogs = 120
 	s := newServer(t)
+	s.limit("max_requests_per_day", dialogs)
 	ann := caller(1, "ann")
 	for i := range dialogs {
 		do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: fmt.Sprint("friend", i)})

@@ -146,6 +146,7 @@
 //     hook: After(AccountErased) runs on the person, Before(ForgetPersonRequest) on each conversation.
 //   - The eraser follows the person's own rows to all places that know them. If you store something
 //     about somebody in another entity, and no row of theirs has it in its key, call user.Leads.
+//     A row that allows something to a user id must end with that person: see user.Retie.
 //   - If rows must agree with other rows, add an entity.Verify. `kith verify` runs it.
 //   - Features do not import each other: share code in actors/conversation or actors/user.
 //

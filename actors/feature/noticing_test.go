@@ -174,6 +174,7 @@ func newStreet(t *testing.T) *street {
 			t.Fatal(err)
 		}
 	}
+	s.signIn(me, 15550000009)
 	s.Online = func(ref entity.Ref) bool { return ref == me.Ref() }
 	policy, _ := entity.Profile("dev")
 	user.AskAge.Set(&policy, true)

@@ -1283,6 +1283,94 @@ func (*ForgetOwnerResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{27}
 }
 
+type FavourRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            uint64                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // User number.
+	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FavourRequest) Reset() {
+	*x = FavourRequest{}
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FavourRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FavourRequest) ProtoMessage() {}
+
+func (x *FavourRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FavourRequest.ProtoReflect.Descriptor instead.
+func (*FavourRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *FavourRequest) GetBy() uint64 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+func (x *FavourRequest) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+type FavourResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FavourResponse) Reset() {
+	*x = FavourResponse{}
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FavourResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FavourResponse) ProtoMessage() {}
+
+func (x *FavourResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FavourResponse.ProtoReflect.Descriptor instead.
+func (*FavourResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
+}
+
 type ForgetRelativeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
@@ -1292,7 +1380,7 @@ type ForgetRelativeRequest struct {
 
 func (x *ForgetRelativeRequest) Reset() {
 	*x = ForgetRelativeRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1392,7 @@ func (x *ForgetRelativeRequest) String() string {
 func (*ForgetRelativeRequest) ProtoMessage() {}
 
 func (x *ForgetRelativeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1405,7 @@ func (x *ForgetRelativeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelativeRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRelativeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ForgetRelativeRequest) GetUser() uint64 {
@@ -1335,7 +1423,7 @@ type ForgetRelativeResponse struct {
 
 func (x *ForgetRelativeResponse) Reset() {
 	*x = ForgetRelativeResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1435,7 @@ func (x *ForgetRelativeResponse) String() string {
 func (*ForgetRelativeResponse) ProtoMessage() {}
 
 func (x *ForgetRelativeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1448,7 @@ func (x *ForgetRelativeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelativeResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRelativeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 // AccountErased is the last event of a user. The server signs out all of their devices.
@@ -1372,7 +1460,7 @@ type AccountErased struct {
 
 func (x *AccountErased) Reset() {
 	*x = AccountErased{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1472,7 @@ func (x *AccountErased) String() string {
 func (*AccountErased) ProtoMessage() {}
 
 func (x *AccountErased) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1485,7 @@ func (x *AccountErased) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountErased.ProtoReflect.Descriptor instead.
 func (*AccountErased) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 // AccountIdle says that the account was not used for a long time, and will be deleted unless its
@@ -1411,7 +1499,7 @@ type AccountIdle struct {
 
 func (x *AccountIdle) Reset() {
 	*x = AccountIdle{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1511,7 @@ func (x *AccountIdle) String() string {
 func (*AccountIdle) ProtoMessage() {}
 
 func (x *AccountIdle) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1524,7 @@ func (x *AccountIdle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountIdle.ProtoReflect.Descriptor instead.
 func (*AccountIdle) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AccountIdle) GetErasedAt() int64 {
@@ -1450,13 +1538,15 @@ func (x *AccountIdle) GetErasedAt() int64 {
 // names it.
 type Trace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Favours       bool                   `protobuf:"varint,1,opt,name=favours,proto3" json:"favours,omitempty"`   // The entity is a person who is a contact of the user, or has an exception that allows something.
+	Favoured      bool                   `protobuf:"varint,2,opt,name=favoured,proto3" json:"favoured,omitempty"` // The same, the other way round.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Trace) Reset() {
 	*x = Trace{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1468,7 +1558,7 @@ func (x *Trace) String() string {
 func (*Trace) ProtoMessage() {}
 
 func (x *Trace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1481,7 +1571,21 @@ func (x *Trace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trace.ProtoReflect.Descriptor instead.
 func (*Trace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Trace) GetFavours() bool {
+	if x != nil {
+		return x.Favours
+	}
+	return false
+}
+
+func (x *Trace) GetFavoured() bool {
+	if x != nil {
+		return x.Favoured
+	}
+	return false
 }
 
 var File_actors_feature_accounts_accounts_proto protoreflect.FileDescriptor
@@ -1553,14 +1657,20 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x16ForgetMessagesResponse\"(\n" +
 	"\x12ForgetOwnerRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x15\n" +
-	"\x13ForgetOwnerResponse\"+\n" +
+	"\x13ForgetOwnerResponse\"5\n" +
+	"\rFavourRequest\x12\x0e\n" +
+	"\x02by\x18\x01 \x01(\x04R\x02by\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x10\n" +
+	"\x0eFavourResponse\"+\n" +
 	"\x15ForgetRelativeRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x18\n" +
 	"\x16ForgetRelativeResponse\"\x1c\n" +
 	"\rAccountErased:\v\x92\xb5\x18\a\b\xa0\x03\x10\x02\x18\x01\"7\n" +
 	"\vAccountIdle\x12\x1b\n" +
-	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"F\n" +
-	"\x05Trace:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\xd1\f\n" +
+	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"|\n" +
+	"\x05Trace\x12\x18\n" +
+	"\afavours\x18\x01 \x01(\bR\afavours\x12\x1a\n" +
+	"\bfavoured\x18\x02 \x01(\bR\bfavoured:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\x9a\r\n" +
 	"\bAccounts\x12G\n" +
 	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12N\n" +
 	"\bExported\x12\x18.kith.v1.ExportedRequest\x1a\x19.kith.v1.ExportedResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
@@ -1581,7 +1691,8 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x06Record\x12\x1d.kith.v1.RecordErasureRequest\x1a\x1e.kith.v1.RecordErasureResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Forget\x12\x1c.kith.v1.ForgetPersonRequest\x1a\x1d.kith.v1.ForgetPersonResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\x0eForgetMessages\x12\x1e.kith.v1.ForgetMessagesRequest\x1a\x1f.kith.v1.ForgetMessagesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
-	"\vForgetOwner\x12\x1b.kith.v1.ForgetOwnerRequest\x1a\x1c.kith.v1.ForgetOwnerResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12_\n" +
+	"\vForgetOwner\x12\x1b.kith.v1.ForgetOwnerRequest\x1a\x1c.kith.v1.ForgetOwnerResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12G\n" +
+	"\x06Favour\x12\x16.kith.v1.FavourRequest\x1a\x17.kith.v1.FavourResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
 	"\x0eForgetRelative\x12\x1e.kith.v1.ForgetRelativeRequest\x1a\x1f.kith.v1.ForgetRelativeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1596,7 +1707,7 @@ func file_actors_feature_accounts_accounts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_accounts_accounts_proto_rawDescData
 }
 
-var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_accounts_accounts_proto_goTypes = []any{
 	(*DeleteAccountRequest)(nil),     // 0: kith.v1.DeleteAccountRequest
 	(*DeleteAccountResponse)(nil),    // 1: kith.v1.DeleteAccountResponse
@@ -1626,25 +1737,27 @@ var file_actors_feature_accounts_accounts_proto_goTypes = []any{
 	(*ForgetMessagesResponse)(nil),   // 25: kith.v1.ForgetMessagesResponse
 	(*ForgetOwnerRequest)(nil),       // 26: kith.v1.ForgetOwnerRequest
 	(*ForgetOwnerResponse)(nil),      // 27: kith.v1.ForgetOwnerResponse
-	(*ForgetRelativeRequest)(nil),    // 28: kith.v1.ForgetRelativeRequest
-	(*ForgetRelativeResponse)(nil),   // 29: kith.v1.ForgetRelativeResponse
-	(*AccountErased)(nil),            // 30: kith.v1.AccountErased
-	(*AccountIdle)(nil),              // 31: kith.v1.AccountIdle
-	(*Trace)(nil),                    // 32: kith.v1.Trace
-	(*ExportRequest)(nil),            // 33: kith.v1.ExportRequest
-	(*ExportedRequest)(nil),          // 34: kith.v1.ExportedRequest
-	(*StopExportRequest)(nil),        // 35: kith.v1.StopExportRequest
-	(*TakeExportRequest)(nil),        // 36: kith.v1.TakeExportRequest
-	(*ExportResponse)(nil),           // 37: kith.v1.ExportResponse
-	(*ExportedResponse)(nil),         // 38: kith.v1.ExportedResponse
-	(*StopExportResponse)(nil),       // 39: kith.v1.StopExportResponse
-	(*TakeExportResponse)(nil),       // 40: kith.v1.TakeExportResponse
+	(*FavourRequest)(nil),            // 28: kith.v1.FavourRequest
+	(*FavourResponse)(nil),           // 29: kith.v1.FavourResponse
+	(*ForgetRelativeRequest)(nil),    // 30: kith.v1.ForgetRelativeRequest
+	(*ForgetRelativeResponse)(nil),   // 31: kith.v1.ForgetRelativeResponse
+	(*AccountErased)(nil),            // 32: kith.v1.AccountErased
+	(*AccountIdle)(nil),              // 33: kith.v1.AccountIdle
+	(*Trace)(nil),                    // 34: kith.v1.Trace
+	(*ExportRequest)(nil),            // 35: kith.v1.ExportRequest
+	(*ExportedRequest)(nil),          // 36: kith.v1.ExportedRequest
+	(*StopExportRequest)(nil),        // 37: kith.v1.StopExportRequest
+	(*TakeExportRequest)(nil),        // 38: kith.v1.TakeExportRequest
+	(*ExportResponse)(nil),           // 39: kith.v1.ExportResponse
+	(*ExportedResponse)(nil),         // 40: kith.v1.ExportedResponse
+	(*StopExportResponse)(nil),       // 41: kith.v1.StopExportResponse
+	(*TakeExportResponse)(nil),       // 42: kith.v1.TakeExportResponse
 }
 var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
-	33, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
-	34, // 1: kith.v1.Accounts.Exported:input_type -> kith.v1.ExportedRequest
-	35, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
-	36, // 3: kith.v1.Accounts.TakeExport:input_type -> kith.v1.TakeExportRequest
+	35, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
+	36, // 1: kith.v1.Accounts.Exported:input_type -> kith.v1.ExportedRequest
+	37, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
+	38, // 3: kith.v1.Accounts.TakeExport:input_type -> kith.v1.TakeExportRequest
 	0,  // 4: kith.v1.Accounts.Delete:input_type -> kith.v1.DeleteAccountRequest
 	2,  // 5: kith.v1.Accounts.Deletion:input_type -> kith.v1.DeletionRequest
 	4,  // 6: kith.v1.Accounts.Keep:input_type -> kith.v1.KeepAccountRequest
@@ -1659,28 +1772,30 @@ var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
 	22, // 15: kith.v1.Accounts.Forget:input_type -> kith.v1.ForgetPersonRequest
 	24, // 16: kith.v1.Accounts.ForgetMessages:input_type -> kith.v1.ForgetMessagesRequest
 	26, // 17: kith.v1.Accounts.ForgetOwner:input_type -> kith.v1.ForgetOwnerRequest
-	28, // 18: kith.v1.Accounts.ForgetRelative:input_type -> kith.v1.ForgetRelativeRequest
-	37, // 19: kith.v1.Accounts.Export:output_type -> kith.v1.ExportResponse
-	38, // 20: kith.v1.Accounts.Exported:output_type -> kith.v1.ExportedResponse
-	39, // 21: kith.v1.Accounts.StopExport:output_type -> kith.v1.StopExportResponse
-	40, // 22: kith.v1.Accounts.TakeExport:output_type -> kith.v1.TakeExportResponse
-	1,  // 23: kith.v1.Accounts.Delete:output_type -> kith.v1.DeleteAccountResponse
-	3,  // 24: kith.v1.Accounts.Deletion:output_type -> kith.v1.DeletionResponse
-	5,  // 25: kith.v1.Accounts.Keep:output_type -> kith.v1.KeepAccountResponse
-	7,  // 26: kith.v1.Accounts.Get:output_type -> kith.v1.GetAccountResponse
-	9,  // 27: kith.v1.Accounts.SetIdle:output_type -> kith.v1.SetIdleResponse
-	11, // 28: kith.v1.Accounts.EndIdle:output_type -> kith.v1.EndIdleResponse
-	13, // 29: kith.v1.Accounts.Erase:output_type -> kith.v1.EraseAccountResponse
-	15, // 30: kith.v1.Accounts.ErasePage:output_type -> kith.v1.EraseAccountPageResponse
-	17, // 31: kith.v1.Accounts.Erasure:output_type -> kith.v1.ErasureResponse
-	19, // 32: kith.v1.Accounts.Free:output_type -> kith.v1.FreeAccountResponse
-	21, // 33: kith.v1.Accounts.Record:output_type -> kith.v1.RecordErasureResponse
-	23, // 34: kith.v1.Accounts.Forget:output_type -> kith.v1.ForgetPersonResponse
-	25, // 35: kith.v1.Accounts.ForgetMessages:output_type -> kith.v1.ForgetMessagesResponse
-	27, // 36: kith.v1.Accounts.ForgetOwner:output_type -> kith.v1.ForgetOwnerResponse
-	29, // 37: kith.v1.Accounts.ForgetRelative:output_type -> kith.v1.ForgetRelativeResponse
-	19, // [19:38] is the sub-list for method output_type
-	0,  // [0:19] is the sub-list for method input_type
+	28, // 18: kith.v1.Accounts.Favour:input_type -> kith.v1.FavourRequest
+	30, // 19: kith.v1.Accounts.ForgetRelative:input_type -> kith.v1.ForgetRelativeRequest
+	39, // 20: kith.v1.Accounts.Export:output_type -> kith.v1.ExportResponse
+	40, // 21: kith.v1.Accounts.Exported:output_type -> kith.v1.ExportedResponse
+	41, // 22: kith.v1.Accounts.StopExport:output_type -> kith.v1.StopExportResponse
+	42, // 23: kith.v1.Accounts.TakeExport:output_type -> kith.v1.TakeExportResponse
+	1,  // 24: kith.v1.Accounts.Delete:output_type -> kith.v1.DeleteAccountResponse
+	3,  // 25: kith.v1.Accounts.Deletion:output_type -> kith.v1.DeletionResponse
+	5,  // 26: kith.v1.Accounts.Keep:output_type -> kith.v1.KeepAccountResponse
+	7,  // 27: kith.v1.Accounts.Get:output_type -> kith.v1.GetAccountResponse
+	9,  // 28: kith.v1.Accounts.SetIdle:output_type -> kith.v1.SetIdleResponse
+	11, // 29: kith.v1.Accounts.EndIdle:output_type -> kith.v1.EndIdleResponse
+	13, // 30: kith.v1.Accounts.Erase:output_type -> kith.v1.EraseAccountResponse
+	15, // 31: kith.v1.Accounts.ErasePage:output_type -> kith.v1.EraseAccountPageResponse
+	17, // 32: kith.v1.Accounts.Erasure:output_type -> kith.v1.ErasureResponse
+	19, // 33: kith.v1.Accounts.Free:output_type -> kith.v1.FreeAccountResponse
+	21, // 34: kith.v1.Accounts.Record:output_type -> kith.v1.RecordErasureResponse
+	23, // 35: kith.v1.Accounts.Forget:output_type -> kith.v1.ForgetPersonResponse
+	25, // 36: kith.v1.Accounts.ForgetMessages:output_type -> kith.v1.ForgetMessagesResponse
+	27, // 37: kith.v1.Accounts.ForgetOwner:output_type -> kith.v1.ForgetOwnerResponse
+	29, // 38: kith.v1.Accounts.Favour:output_type -> kith.v1.FavourResponse
+	31, // 39: kith.v1.Accounts.ForgetRelative:output_type -> kith.v1.ForgetRelativeResponse
+	20, // [20:40] is the sub-list for method output_type
+	0,  // [0:20] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -1699,7 +1814,7 @@ func file_actors_feature_accounts_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_accounts_proto_rawDesc), len(file_actors_feature_accounts_accounts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -715,6 +715,94 @@ func (*ClearContactsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{14}
 }
 
+type MissContactRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`  // User number.
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // The last number of the page before.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissContactRequest) Reset() {
+	*x = MissContactRequest{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissContactRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissContactRequest) ProtoMessage() {}
+
+func (x *MissContactRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissContactRequest.ProtoReflect.Descriptor instead.
+func (*MissContactRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *MissContactRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *MissContactRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+type MissContactResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissContactResponse) Reset() {
+	*x = MissContactResponse{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissContactResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissContactResponse) ProtoMessage() {}
+
+func (x *MissContactResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissContactResponse.ProtoReflect.Descriptor instead.
+func (*MissContactResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
+}
+
 type FindNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -725,7 +813,7 @@ type FindNumberRequest struct {
 
 func (x *FindNumberRequest) Reset() {
 	*x = FindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -737,7 +825,7 @@ func (x *FindNumberRequest) String() string {
 func (*FindNumberRequest) ProtoMessage() {}
 
 func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -750,7 +838,7 @@ func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberRequest.ProtoReflect.Descriptor instead.
 func (*FindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FindNumberRequest) GetNumber() string {
@@ -776,7 +864,7 @@ type FindNumberResponse struct {
 
 func (x *FindNumberResponse) Reset() {
 	*x = FindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +876,7 @@ func (x *FindNumberResponse) String() string {
 func (*FindNumberResponse) ProtoMessage() {}
 
 func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +889,7 @@ func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberResponse.ProtoReflect.Descriptor instead.
 func (*FindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FindNumberResponse) GetUserId() string {
@@ -821,7 +909,7 @@ type MayFindNumberRequest struct {
 
 func (x *MayFindNumberRequest) Reset() {
 	*x = MayFindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +921,7 @@ func (x *MayFindNumberRequest) String() string {
 func (*MayFindNumberRequest) ProtoMessage() {}
 
 func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +934,7 @@ func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberRequest.ProtoReflect.Descriptor instead.
 func (*MayFindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MayFindNumberRequest) GetUserId() string {
@@ -872,7 +960,7 @@ type MayFindNumberResponse struct {
 
 func (x *MayFindNumberResponse) Reset() {
 	*x = MayFindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +972,7 @@ func (x *MayFindNumberResponse) String() string {
 func (*MayFindNumberResponse) ProtoMessage() {}
 
 func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +985,7 @@ func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberResponse.ProtoReflect.Descriptor instead.
 func (*MayFindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MayFindNumberResponse) GetYes() bool {
@@ -918,7 +1006,7 @@ type HoldNumberRequest struct {
 
 func (x *HoldNumberRequest) Reset() {
 	*x = HoldNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1018,7 @@ func (x *HoldNumberRequest) String() string {
 func (*HoldNumberRequest) ProtoMessage() {}
 
 func (x *HoldNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1031,7 @@ func (x *HoldNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldNumberRequest.ProtoReflect.Descriptor instead.
 func (*HoldNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HoldNumberRequest) GetNumber() string {
@@ -975,7 +1063,7 @@ type HoldNumberResponse struct {
 
 func (x *HoldNumberResponse) Reset() {
 	*x = HoldNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +1075,7 @@ func (x *HoldNumberResponse) String() string {
 func (*HoldNumberResponse) ProtoMessage() {}
 
 func (x *HoldNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +1088,7 @@ func (x *HoldNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldNumberResponse.ProtoReflect.Descriptor instead.
 func (*HoldNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
 }
 
 type LoseNumberRequest struct {
@@ -1013,7 +1101,7 @@ type LoseNumberRequest struct {
 
 func (x *LoseNumberRequest) Reset() {
 	*x = LoseNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1113,7 @@ func (x *LoseNumberRequest) String() string {
 func (*LoseNumberRequest) ProtoMessage() {}
 
 func (x *LoseNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1126,7 @@ func (x *LoseNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseNumberRequest.ProtoReflect.Descriptor instead.
 func (*LoseNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LoseNumberRequest) GetNumber() string {
@@ -1063,7 +1151,7 @@ type LoseNumberResponse struct {
 
 func (x *LoseNumberResponse) Reset() {
 	*x = LoseNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1163,7 @@ func (x *LoseNumberResponse) String() string {
 func (*LoseNumberResponse) ProtoMessage() {}
 
 func (x *LoseNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1176,7 @@ func (x *LoseNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseNumberResponse.ProtoReflect.Descriptor instead.
 func (*LoseNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
 }
 
 // ContactChanged tells the user's devices that a person was saved, renamed or removed. They get
@@ -1102,7 +1190,7 @@ type ContactChanged struct {
 
 func (x *ContactChanged) Reset() {
 	*x = ContactChanged{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1202,7 @@ func (x *ContactChanged) String() string {
 func (*ContactChanged) ProtoMessage() {}
 
 func (x *ContactChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1215,7 @@ func (x *ContactChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactChanged.ProtoReflect.Descriptor instead.
 func (*ContactChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ContactChanged) GetUserId() string {
@@ -1152,7 +1240,7 @@ type ContactBook struct {
 
 func (x *ContactBook) Reset() {
 	*x = ContactBook{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1252,7 @@ func (x *ContactBook) String() string {
 func (*ContactBook) ProtoMessage() {}
 
 func (x *ContactBook) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1265,7 @@ func (x *ContactBook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactBook.ProtoReflect.Descriptor instead.
 func (*ContactBook) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ContactBook) GetContacts() uint32 {
@@ -1233,7 +1321,7 @@ type OwnNumber struct {
 
 func (x *OwnNumber) Reset() {
 	*x = OwnNumber{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1333,7 @@ func (x *OwnNumber) String() string {
 func (*OwnNumber) ProtoMessage() {}
 
 func (x *OwnNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1346,7 @@ func (x *OwnNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnNumber.ProtoReflect.Descriptor instead.
 func (*OwnNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OwnNumber) GetNumber() string {
@@ -1287,7 +1375,7 @@ type NumberHolder struct {
 
 func (x *NumberHolder) Reset() {
 	*x = NumberHolder{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1387,7 @@ func (x *NumberHolder) String() string {
 func (*NumberHolder) ProtoMessage() {}
 
 func (x *NumberHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1400,7 @@ func (x *NumberHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberHolder.ProtoReflect.Descriptor instead.
 func (*NumberHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NumberHolder) GetUserId() string {
@@ -1348,7 +1436,7 @@ type ImportedContact struct {
 
 func (x *ImportedContact) Reset() {
 	*x = ImportedContact{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1448,7 @@ func (x *ImportedContact) String() string {
 func (*ImportedContact) ProtoMessage() {}
 
 func (x *ImportedContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1461,7 @@ func (x *ImportedContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedContact.ProtoReflect.Descriptor instead.
 func (*ImportedContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ImportedContact) GetFirstName() string {
@@ -1441,7 +1529,11 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x16LookForNumbersResponse\",\n" +
 	"\x14ClearContactsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x17\n" +
-	"\x15ClearContactsResponse\"J\n" +
+	"\x15ClearContactsResponse\">\n" +
+	"\x12MissContactRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"\x15\n" +
+	"\x13MissContactResponse\"J\n" +
 	"\x11FindNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1d\n" +
 	"\n" +
@@ -1483,7 +1575,7 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\xaf\a\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\b\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +
@@ -1493,7 +1585,8 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x06Forget\x12\x1e.kith.v1.ForgetContactsRequest\x1a\x1f.kith.v1.ForgetContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12S\n" +
 	"\x04Look\x12\x1e.kith.v1.LookForNumbersRequest\x1a\x1f.kith.v1.LookForNumbersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12R\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12O\n" +
+	"\x04Miss\x12\x1b.kith.v1.MissContactRequest\x1a\x1c.kith.v1.MissContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearContactsRequest\x1a\x1e.kith.v1.ClearContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
 	"\x04Find\x12\x1a.kith.v1.FindNumberRequest\x1a\x1b.kith.v1.FindNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12`\n" +
@@ -1514,7 +1607,7 @@ func file_actors_feature_contacts_contacts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_contacts_contacts_proto_rawDescData
 }
 
-var file_actors_feature_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_contacts_contacts_proto_goTypes = []any{
 	(*SaveContactRequest)(nil),     // 0: kith.v1.SaveContactRequest
 	(*SaveContactResponse)(nil),    // 1: kith.v1.SaveContactResponse
@@ -1531,23 +1624,25 @@ var file_actors_feature_contacts_contacts_proto_goTypes = []any{
 	(*LookForNumbersResponse)(nil), // 12: kith.v1.LookForNumbersResponse
 	(*ClearContactsRequest)(nil),   // 13: kith.v1.ClearContactsRequest
 	(*ClearContactsResponse)(nil),  // 14: kith.v1.ClearContactsResponse
-	(*FindNumberRequest)(nil),      // 15: kith.v1.FindNumberRequest
-	(*FindNumberResponse)(nil),     // 16: kith.v1.FindNumberResponse
-	(*MayFindNumberRequest)(nil),   // 17: kith.v1.MayFindNumberRequest
-	(*MayFindNumberResponse)(nil),  // 18: kith.v1.MayFindNumberResponse
-	(*HoldNumberRequest)(nil),      // 19: kith.v1.HoldNumberRequest
-	(*HoldNumberResponse)(nil),     // 20: kith.v1.HoldNumberResponse
-	(*LoseNumberRequest)(nil),      // 21: kith.v1.LoseNumberRequest
-	(*LoseNumberResponse)(nil),     // 22: kith.v1.LoseNumberResponse
-	(*ContactChanged)(nil),         // 23: kith.v1.ContactChanged
-	(*ContactBook)(nil),            // 24: kith.v1.ContactBook
-	(*OwnNumber)(nil),              // 25: kith.v1.OwnNumber
-	(*NumberHolder)(nil),           // 26: kith.v1.NumberHolder
-	(*ImportedContact)(nil),        // 27: kith.v1.ImportedContact
-	(*SavedContact)(nil),           // 28: kith.v1.SavedContact
+	(*MissContactRequest)(nil),     // 15: kith.v1.MissContactRequest
+	(*MissContactResponse)(nil),    // 16: kith.v1.MissContactResponse
+	(*FindNumberRequest)(nil),      // 17: kith.v1.FindNumberRequest
+	(*FindNumberResponse)(nil),     // 18: kith.v1.FindNumberResponse
+	(*MayFindNumberRequest)(nil),   // 19: kith.v1.MayFindNumberRequest
+	(*MayFindNumberResponse)(nil),  // 20: kith.v1.MayFindNumberResponse
+	(*HoldNumberRequest)(nil),      // 21: kith.v1.HoldNumberRequest
+	(*HoldNumberResponse)(nil),     // 22: kith.v1.HoldNumberResponse
+	(*LoseNumberRequest)(nil),      // 23: kith.v1.LoseNumberRequest
+	(*LoseNumberResponse)(nil),     // 24: kith.v1.LoseNumberResponse
+	(*ContactChanged)(nil),         // 25: kith.v1.ContactChanged
+	(*ContactBook)(nil),            // 26: kith.v1.ContactBook
+	(*OwnNumber)(nil),              // 27: kith.v1.OwnNumber
+	(*NumberHolder)(nil),           // 28: kith.v1.NumberHolder
+	(*ImportedContact)(nil),        // 29: kith.v1.ImportedContact
+	(*SavedContact)(nil),           // 30: kith.v1.SavedContact
 }
 var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
-	28, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
+	30, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
 	7,  // 1: kith.v1.ImportContactsRequest.contacts:type_name -> kith.v1.PhoneContact
 	0,  // 2: kith.v1.Contacts.Save:input_type -> kith.v1.SaveContactRequest
 	2,  // 3: kith.v1.Contacts.Remove:input_type -> kith.v1.RemoveContactRequest
@@ -1555,24 +1650,26 @@ var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
 	6,  // 5: kith.v1.Contacts.Import:input_type -> kith.v1.ImportContactsRequest
 	9,  // 6: kith.v1.Contacts.Forget:input_type -> kith.v1.ForgetContactsRequest
 	11, // 7: kith.v1.Contacts.Look:input_type -> kith.v1.LookForNumbersRequest
-	13, // 8: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
-	15, // 9: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
-	17, // 10: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
-	19, // 11: kith.v1.Contacts.Hold:input_type -> kith.v1.HoldNumberRequest
-	21, // 12: kith.v1.Contacts.Lose:input_type -> kith.v1.LoseNumberRequest
-	1,  // 13: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
-	3,  // 14: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
-	5,  // 15: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
-	8,  // 16: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
-	10, // 17: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
-	12, // 18: kith.v1.Contacts.Look:output_type -> kith.v1.LookForNumbersResponse
-	14, // 19: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
-	16, // 20: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
-	18, // 21: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
-	20, // 22: kith.v1.Contacts.Hold:output_type -> kith.v1.HoldNumberResponse
-	22, // 23: kith.v1.Contacts.Lose:output_type -> kith.v1.LoseNumberResponse
-	13, // [13:24] is the sub-list for method output_type
-	2,  // [2:13] is the sub-list for method input_type
+	15, // 8: kith.v1.Contacts.Miss:input_type -> kith.v1.MissContactRequest
+	13, // 9: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
+	17, // 10: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
+	19, // 11: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
+	21, // 12: kith.v1.Contacts.Hold:input_type -> kith.v1.HoldNumberRequest
+	23, // 13: kith.v1.Contacts.Lose:input_type -> kith.v1.LoseNumberRequest
+	1,  // 14: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
+	3,  // 15: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
+	5,  // 16: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
+	8,  // 17: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
+	10, // 18: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
+	12, // 19: kith.v1.Contacts.Look:output_type -> kith.v1.LookForNumbersResponse
+	16, // 20: kith.v1.Contacts.Miss:output_type -> kith.v1.MissContactResponse
+	14, // 21: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
+	18, // 22: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
+	20, // 23: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
+	22, // 24: kith.v1.Contacts.Hold:output_type -> kith.v1.HoldNumberResponse
+	24, // 25: kith.v1.Contacts.Lose:output_type -> kith.v1.LoseNumberResponse
+	14, // [14:26] is the sub-list for method output_type
+	2,  // [2:14] is the sub-list for method input_type
 	2,  // [2:2] is the sub-list for extension type_name
 	2,  // [2:2] is the sub-list for extension extendee
 	0,  // [0:2] is the sub-list for field type_name
@@ -1591,7 +1688,7 @@ func file_actors_feature_contacts_contacts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_contacts_contacts_proto_rawDesc), len(file_actors_feature_contacts_contacts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

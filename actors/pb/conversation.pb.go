@@ -548,11 +548,14 @@ type Conversation struct {
 	Turns        uint32 `protobuf:"varint,16,opt,name=turns,proto3" json:"turns,omitempty"`                                   // How often one of the two sides has changed.
 	// Numbers of the members who want the messages to stay here. The conversation is protected
 	// while there is one. In a group or a channel, the wish of one admin is that of all.
-	ProtectedBy   []uint32 `protobuf:"varint,17,rep,packed,name=protected_by,json=protectedBy,proto3" json:"protected_by,omitempty"`
-	Discreet      uint32   `protobuf:"varint,18,opt,name=discreet,proto3" json:"discreet,omitempty"`          // Number of members, present or not, who are discreet here.
-	Erased        uint32   `protobuf:"varint,19,opt,name=erased,proto3" json:"erased,omitempty"`              // Number of current and former members who were erased.
-	PageOf        string   `protobuf:"bytes,20,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // Only of a page: user id of its owner.
-	Begins        uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
+	ProtectedBy []uint32 `protobuf:"varint,17,rep,packed,name=protected_by,json=protectedBy,proto3" json:"protected_by,omitempty"`
+	Discreet    uint32   `protobuf:"varint,18,opt,name=discreet,proto3" json:"discreet,omitempty"`          // Number of members, present or not, who are discreet here.
+	Erased      uint32   `protobuf:"varint,19,opt,name=erased,proto3" json:"erased,omitempty"`              // Number of current and former members who were erased.
+	PageOf      string   `protobuf:"bytes,20,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // Only of a page: user id of its owner.
+	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
+	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
+	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
+	Silent        uint32 `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -730,6 +733,13 @@ func (x *Conversation) GetPageOf() string {
 func (x *Conversation) GetBegins() uint64 {
 	if x != nil {
 		return x.Begins
+	}
+	return 0
+}
+
+func (x *Conversation) GetSilent() uint32 {
+	if x != nil {
+		return x.Silent
 	}
 	return 0
 }
@@ -1076,7 +1086,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xde\x06\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf6\x06\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1104,7 +1114,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\bdiscreet\x18\x12 \x01(\rR\bdiscreet\x12\x16\n" +
 	"\x06erased\x18\x13 \x01(\rR\x06erased\x12\x17\n" +
 	"\apage_of\x18\x14 \x01(\tR\x06pageOf\x12\x16\n" +
-	"\x06begins\x18\x15 \x01(\x04R\x06begins\"J\n" +
+	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
+	"\x06silent\x18\x16 \x01(\rR\x06silent\"J\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

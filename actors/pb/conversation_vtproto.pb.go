@@ -143,6 +143,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.Erased = m.Erased
 	r.PageOf = m.PageOf
 	r.Begins = m.Begins
+	r.Silent = m.Silent
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -539,6 +540,13 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Silent != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Silent))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
 	}
 	if m.Begins != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Begins))
@@ -1144,6 +1152,9 @@ func (m *Conversation) SizeVT() (n int) {
 	}
 	if m.Begins != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Begins))
+	}
+	if m.Silent != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Silent))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2311,6 +2322,25 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Begins |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 22:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Silent", wireType)
+			}
+			m.Silent = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Silent |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

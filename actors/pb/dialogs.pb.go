@@ -205,12 +205,13 @@ func (x *ListDialogsResponse) GetPeople() []*PersonItem {
 type DialogItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Peer           string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`                          // User id of the other person in a direct conversation.
-	JoinedAt       int64                  `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
-	Settings       *DialogSettings        `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	State          *DialogState           `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // Absent: the user is not a member of the conversation at this moment.
-	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`      // The time by which the list is ordered, in Unix milliseconds.
-	Info           *DialogInfo            `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"`   // Absent if `state` is absent, or if `side` is CLOSED.
+	// User id of the other person in a direct conversation. If they were erased, it is "(deleted)".
+	Peer     string          `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
+	JoinedAt int64           `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
+	Settings *DialogSettings `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
+	State    *DialogState    `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // Absent: the user is not a member of the conversation at this moment.
+	At       int64           `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`      // The time by which the list is ordered, in Unix milliseconds.
+	Info     *DialogInfo     `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"`   // Absent if `state` is absent, or if `side` is CLOSED.
 	// Of a direct conversation. ASKED: it is a request; show it apart from the others, do not notify
 	// the user, and load no media before they accept it. CLOSED: the user has blocked the other
 	// person; show what was said before, without a field to write in.
@@ -1604,6 +1605,8 @@ type DialogTurnedRequest struct {
 	Side           Side                   `protobuf:"varint,5,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
 	Gone           bool                   `protobuf:"varint,6,opt,name=gone,proto3" json:"gone,omitempty"`       // The dialog is removed.
 	Unaware        bool                   `protobuf:"varint,7,opt,name=unaware,proto3" json:"unaware,omitempty"` // There is no dialog, but the conversation has a row about the user.
+	Silent         bool                   `protobuf:"varint,8,opt,name=silent,proto3" json:"silent,omitempty"`   // As in Dialog.
+	Asks           bool                   `protobuf:"varint,9,opt,name=asks,proto3" json:"asks,omitempty"`       // The user has just begun the conversation as a request, whether that arrives or not.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1687,6 +1690,20 @@ func (x *DialogTurnedRequest) GetUnaware() bool {
 	return false
 }
 
+func (x *DialogTurnedRequest) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+func (x *DialogTurnedRequest) GetAsks() bool {
+	if x != nil {
+		return x.Asks
+	}
+	return false
+}
+
 type DialogTurnedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1723,6 +1740,86 @@ func (*DialogTurnedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
 }
 
+type DialogDesertedRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DialogDesertedRequest) Reset() {
+	*x = DialogDesertedRequest{}
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DialogDesertedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DialogDesertedRequest) ProtoMessage() {}
+
+func (x *DialogDesertedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DialogDesertedRequest.ProtoReflect.Descriptor instead.
+func (*DialogDesertedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *DialogDesertedRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type DialogDesertedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DialogDesertedResponse) Reset() {
+	*x = DialogDesertedResponse{}
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DialogDesertedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DialogDesertedResponse) ProtoMessage() {}
+
+func (x *DialogDesertedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DialogDesertedResponse.ProtoReflect.Descriptor instead.
+func (*DialogDesertedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
+}
+
 type DialogHidRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1733,7 +1830,7 @@ type DialogHidRequest struct {
 
 func (x *DialogHidRequest) Reset() {
 	*x = DialogHidRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1842,7 @@ func (x *DialogHidRequest) String() string {
 func (*DialogHidRequest) ProtoMessage() {}
 
 func (x *DialogHidRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1855,7 @@ func (x *DialogHidRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogHidRequest.ProtoReflect.Descriptor instead.
 func (*DialogHidRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DialogHidRequest) GetConversationId() uint64 {
@@ -1783,7 +1880,7 @@ type DialogHidResponse struct {
 
 func (x *DialogHidResponse) Reset() {
 	*x = DialogHidResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1892,7 @@ func (x *DialogHidResponse) String() string {
 func (*DialogHidResponse) ProtoMessage() {}
 
 func (x *DialogHidResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1905,7 @@ func (x *DialogHidResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogHidResponse.ProtoReflect.Descriptor instead.
 func (*DialogHidResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
 }
 
 type DialogMentionRequest struct {
@@ -1822,7 +1919,7 @@ type DialogMentionRequest struct {
 
 func (x *DialogMentionRequest) Reset() {
 	*x = DialogMentionRequest{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +1931,7 @@ func (x *DialogMentionRequest) String() string {
 func (*DialogMentionRequest) ProtoMessage() {}
 
 func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +1944,7 @@ func (x *DialogMentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionRequest.ProtoReflect.Descriptor instead.
 func (*DialogMentionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DialogMentionRequest) GetConversationId() uint64 {
@@ -1879,7 +1976,7 @@ type DialogMentionResponse struct {
 
 func (x *DialogMentionResponse) Reset() {
 	*x = DialogMentionResponse{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1988,7 @@ func (x *DialogMentionResponse) String() string {
 func (*DialogMentionResponse) ProtoMessage() {}
 
 func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2001,7 @@ func (x *DialogMentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogMentionResponse.ProtoReflect.Descriptor instead.
 func (*DialogMentionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
 }
 
 // DialogJoined is sent when a conversation is added to the user's dialogs or requests.
@@ -1920,7 +2017,7 @@ type DialogJoined struct {
 
 func (x *DialogJoined) Reset() {
 	*x = DialogJoined{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1932,7 +2029,7 @@ func (x *DialogJoined) String() string {
 func (*DialogJoined) ProtoMessage() {}
 
 func (x *DialogJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[31]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1945,7 +2042,7 @@ func (x *DialogJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogJoined.ProtoReflect.Descriptor instead.
 func (*DialogJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DialogJoined) GetConversationId() uint64 {
@@ -1986,7 +2083,7 @@ type DialogLeft struct {
 
 func (x *DialogLeft) Reset() {
 	*x = DialogLeft{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2095,7 @@ func (x *DialogLeft) String() string {
 func (*DialogLeft) ProtoMessage() {}
 
 func (x *DialogLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[32]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2108,7 @@ func (x *DialogLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogLeft.ProtoReflect.Descriptor instead.
 func (*DialogLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DialogLeft) GetConversationId() uint64 {
@@ -2032,7 +2129,7 @@ type MessagesHidden struct {
 
 func (x *MessagesHidden) Reset() {
 	*x = MessagesHidden{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2141,7 @@ func (x *MessagesHidden) String() string {
 func (*MessagesHidden) ProtoMessage() {}
 
 func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[33]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2154,7 @@ func (x *MessagesHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesHidden.ProtoReflect.Descriptor instead.
 func (*MessagesHidden) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MessagesHidden) GetConversationId() uint64 {
@@ -2086,7 +2183,7 @@ type DialogChanged struct {
 
 func (x *DialogChanged) Reset() {
 	*x = DialogChanged{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2195,7 @@ func (x *DialogChanged) String() string {
 func (*DialogChanged) ProtoMessage() {}
 
 func (x *DialogChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[34]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2208,7 @@ func (x *DialogChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogChanged.ProtoReflect.Descriptor instead.
 func (*DialogChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DialogChanged) GetConversationId() uint64 {
@@ -2133,7 +2230,7 @@ type Mentioned struct {
 
 func (x *Mentioned) Reset() {
 	*x = Mentioned{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2242,7 @@ func (x *Mentioned) String() string {
 func (*Mentioned) ProtoMessage() {}
 
 func (x *Mentioned) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[35]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2255,7 @@ func (x *Mentioned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentioned.ProtoReflect.Descriptor instead.
 func (*Mentioned) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Mentioned) GetConversationId() uint64 {
@@ -2188,13 +2285,14 @@ type Dialog struct {
 	Side     Side                   `protobuf:"varint,8,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // Of a direct conversation.
 	// Number of the change of the side to which this row belongs. The changes of both people count.
 	Turn          uint32 `protobuf:"varint,9,opt,name=turn,proto3" json:"turn,omitempty"`
+	Silent        bool   `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"` // The other person has opened the conversation, and the user has not answered.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Dialog) Reset() {
 	*x = Dialog{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2304,7 @@ func (x *Dialog) String() string {
 func (*Dialog) ProtoMessage() {}
 
 func (x *Dialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[36]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2317,7 @@ func (x *Dialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialog.ProtoReflect.Descriptor instead.
 func (*Dialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Dialog) GetLeft() bool {
@@ -2285,6 +2383,13 @@ func (x *Dialog) GetTurn() uint32 {
 	return 0
 }
 
+func (x *Dialog) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 // A DialogEntry contains the commit in which the user last joined a conversation. A device
 // that last synced before this commit must load the dialog from the beginning.
 type DialogEntry struct {
@@ -2296,7 +2401,7 @@ type DialogEntry struct {
 
 func (x *DialogEntry) Reset() {
 	*x = DialogEntry{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2413,7 @@ func (x *DialogEntry) String() string {
 func (*DialogEntry) ProtoMessage() {}
 
 func (x *DialogEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[37]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2426,7 @@ func (x *DialogEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DialogEntry.ProtoReflect.Descriptor instead.
 func (*DialogEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DialogEntry) GetStamp() uint64 {
@@ -2341,7 +2446,7 @@ type PinnedDialogs struct {
 
 func (x *PinnedDialogs) Reset() {
 	*x = PinnedDialogs{}
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2458,7 @@ func (x *PinnedDialogs) String() string {
 func (*PinnedDialogs) ProtoMessage() {}
 
 func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[38]
+	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2471,7 @@ func (x *PinnedDialogs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinnedDialogs.ProtoReflect.Descriptor instead.
 func (*PinnedDialogs) Descriptor() ([]byte, []int) {
-	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PinnedDialogs) GetConversationIds() []uint64 {
@@ -2493,7 +2598,7 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x14\n" +
-	"\x12DialogLeftResponse\"\xd0\x01\n" +
+	"\x12DialogLeftResponse\"\xfc\x01\n" +
 	"\x13DialogTurnedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x12\n" +
@@ -2501,8 +2606,13 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12!\n" +
 	"\x04side\x18\x05 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
 	"\x04gone\x18\x06 \x01(\bR\x04gone\x12\x18\n" +
-	"\aunaware\x18\a \x01(\bR\aunaware\"\x16\n" +
-	"\x14DialogTurnedResponse\"O\n" +
+	"\aunaware\x18\a \x01(\bR\aunaware\x12\x16\n" +
+	"\x06silent\x18\b \x01(\bR\x06silent\x12\x12\n" +
+	"\x04asks\x18\t \x01(\bR\x04asks\"\x16\n" +
+	"\x14DialogTurnedResponse\"@\n" +
+	"\x15DialogDesertedRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x18\n" +
+	"\x16DialogDesertedResponse\"O\n" +
 	"\x10DialogHidRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x13\n" +
@@ -2532,7 +2642,7 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\tMentioned\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:\n" +
-	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xd9\x02\n" +
+	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xf1\x02\n" +
 	"\x06Dialog\x12\x12\n" +
 	"\x04left\x18\x01 \x01(\bR\x04left\x12\x12\n" +
 	"\x04peer\x18\x02 \x01(\tR\x04peer\x12\x1b\n" +
@@ -2542,11 +2652,13 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\bsettings\x18\x06 \x01(\v2\x17.kith.v1.DialogSettingsR\bsettings\x12\x12\n" +
 	"\x04came\x18\a \x01(\x04R\x04came\x12!\n" +
 	"\x04side\x18\b \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x18\n" +
-	"\x04turn\x18\t \x01(\rB\x04\xb0\xb5\x18\x01R\x04turn:\\\x9a\xb5\x18X\b \x1a@to list their conversations and to connect their devices to them*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"b\n" +
+	"\x04turn\x18\t \x01(\rB\x04\xb0\xb5\x18\x01R\x04turn\x12\x16\n" +
+	"\x06silent\x18\n" +
+	" \x01(\bR\x06silent:\\\x9a\xb5\x18X\b \x1a@to list their conversations and to connect their devices to them*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"b\n" +
 	"\vDialogEntry\x12\x14\n" +
 	"\x05stamp\x18\x01 \x01(\x06R\x05stamp:=\x9a\xb5\x189\b!\x1a*to know what a device of theirs has missed0\x018\x01@\x01J\x01\x04X\x01\"j\n" +
 	"\rPinnedDialogs\x12)\n" +
-	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\x85\b\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\xe0\b\n" +
 	"\aDialogs\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListDialogsRequest\x1a\x1c.kith.v1.ListDialogsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
 	"\x04Sync\x12\x14.kith.v1.SyncRequest\x1a\x15.kith.v1.SyncResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
@@ -2562,7 +2674,8 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x04Left\x12\x1a.kith.v1.DialogLeftRequest\x1a\x1b.kith.v1.DialogLeftResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
 	"\x06Turned\x12\x1c.kith.v1.DialogTurnedRequest\x1a\x1d.kith.v1.DialogTurnedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Y\n" +
+	"\bDeserted\x12\x1e.kith.v1.DialogDesertedRequest\x1a\x1f.kith.v1.DialogDesertedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12H\n" +
 	"\x03Hid\x12\x19.kith.v1.DialogHidRequest\x1a\x1a.kith.v1.DialogHidResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\aMention\x12\x1d.kith.v1.DialogMentionRequest\x1a\x1e.kith.v1.DialogMentionResponse\"\n" +
@@ -2580,73 +2693,75 @@ func file_actors_feature_dialogs_dialogs_proto_rawDescGZIP() []byte {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescData
 }
 
-var file_actors_feature_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_actors_feature_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_actors_feature_dialogs_dialogs_proto_goTypes = []any{
-	(*ListDialogsRequest)(nil),    // 0: kith.v1.ListDialogsRequest
-	(*ListDialogsResponse)(nil),   // 1: kith.v1.ListDialogsResponse
-	(*DialogItem)(nil),            // 2: kith.v1.DialogItem
-	(*UnreadTotals)(nil),          // 3: kith.v1.UnreadTotals
-	(*DialogSettings)(nil),        // 4: kith.v1.DialogSettings
-	(*Draft)(nil),                 // 5: kith.v1.Draft
-	(*SyncRequest)(nil),           // 6: kith.v1.SyncRequest
-	(*SyncResponse)(nil),          // 7: kith.v1.SyncResponse
-	(*SyncedDialog)(nil),          // 8: kith.v1.SyncedDialog
-	(*SetPinnedRequest)(nil),      // 9: kith.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),     // 10: kith.v1.SetPinnedResponse
-	(*SetMutedRequest)(nil),       // 11: kith.v1.SetMutedRequest
-	(*SetMutedResponse)(nil),      // 12: kith.v1.SetMutedResponse
-	(*SetArchivedRequest)(nil),    // 13: kith.v1.SetArchivedRequest
-	(*SetArchivedResponse)(nil),   // 14: kith.v1.SetArchivedResponse
-	(*SetHiddenRequest)(nil),      // 15: kith.v1.SetHiddenRequest
-	(*SetHiddenResponse)(nil),     // 16: kith.v1.SetHiddenResponse
-	(*SetDraftRequest)(nil),       // 17: kith.v1.SetDraftRequest
-	(*SetDraftResponse)(nil),      // 18: kith.v1.SetDraftResponse
-	(*MarkUnreadRequest)(nil),     // 19: kith.v1.MarkUnreadRequest
-	(*MarkUnreadResponse)(nil),    // 20: kith.v1.MarkUnreadResponse
-	(*DialogJoinedRequest)(nil),   // 21: kith.v1.DialogJoinedRequest
-	(*DialogJoinedResponse)(nil),  // 22: kith.v1.DialogJoinedResponse
-	(*DialogLeftRequest)(nil),     // 23: kith.v1.DialogLeftRequest
-	(*DialogLeftResponse)(nil),    // 24: kith.v1.DialogLeftResponse
-	(*DialogTurnedRequest)(nil),   // 25: kith.v1.DialogTurnedRequest
-	(*DialogTurnedResponse)(nil),  // 26: kith.v1.DialogTurnedResponse
-	(*DialogHidRequest)(nil),      // 27: kith.v1.DialogHidRequest
-	(*DialogHidResponse)(nil),     // 28: kith.v1.DialogHidResponse
-	(*DialogMentionRequest)(nil),  // 29: kith.v1.DialogMentionRequest
-	(*DialogMentionResponse)(nil), // 30: kith.v1.DialogMentionResponse
-	(*DialogJoined)(nil),          // 31: kith.v1.DialogJoined
-	(*DialogLeft)(nil),            // 32: kith.v1.DialogLeft
-	(*MessagesHidden)(nil),        // 33: kith.v1.MessagesHidden
-	(*DialogChanged)(nil),         // 34: kith.v1.DialogChanged
-	(*Mentioned)(nil),             // 35: kith.v1.Mentioned
-	(*Dialog)(nil),                // 36: kith.v1.Dialog
-	(*DialogEntry)(nil),           // 37: kith.v1.DialogEntry
-	(*PinnedDialogs)(nil),         // 38: kith.v1.PinnedDialogs
-	(*PersonItem)(nil),            // 39: kith.v1.PersonItem
-	(*DialogState)(nil),           // 40: kith.v1.DialogState
-	(*DialogInfo)(nil),            // 41: kith.v1.DialogInfo
-	(Side)(0),                     // 42: kith.v1.Side
-	(*TextEntity)(nil),            // 43: kith.v1.TextEntity
-	(*Event)(nil),                 // 44: kith.v1.Event
+	(*ListDialogsRequest)(nil),     // 0: kith.v1.ListDialogsRequest
+	(*ListDialogsResponse)(nil),    // 1: kith.v1.ListDialogsResponse
+	(*DialogItem)(nil),             // 2: kith.v1.DialogItem
+	(*UnreadTotals)(nil),           // 3: kith.v1.UnreadTotals
+	(*DialogSettings)(nil),         // 4: kith.v1.DialogSettings
+	(*Draft)(nil),                  // 5: kith.v1.Draft
+	(*SyncRequest)(nil),            // 6: kith.v1.SyncRequest
+	(*SyncResponse)(nil),           // 7: kith.v1.SyncResponse
+	(*SyncedDialog)(nil),           // 8: kith.v1.SyncedDialog
+	(*SetPinnedRequest)(nil),       // 9: kith.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),      // 10: kith.v1.SetPinnedResponse
+	(*SetMutedRequest)(nil),        // 11: kith.v1.SetMutedRequest
+	(*SetMutedResponse)(nil),       // 12: kith.v1.SetMutedResponse
+	(*SetArchivedRequest)(nil),     // 13: kith.v1.SetArchivedRequest
+	(*SetArchivedResponse)(nil),    // 14: kith.v1.SetArchivedResponse
+	(*SetHiddenRequest)(nil),       // 15: kith.v1.SetHiddenRequest
+	(*SetHiddenResponse)(nil),      // 16: kith.v1.SetHiddenResponse
+	(*SetDraftRequest)(nil),        // 17: kith.v1.SetDraftRequest
+	(*SetDraftResponse)(nil),       // 18: kith.v1.SetDraftResponse
+	(*MarkUnreadRequest)(nil),      // 19: kith.v1.MarkUnreadRequest
+	(*MarkUnreadResponse)(nil),     // 20: kith.v1.MarkUnreadResponse
+	(*DialogJoinedRequest)(nil),    // 21: kith.v1.DialogJoinedRequest
+	(*DialogJoinedResponse)(nil),   // 22: kith.v1.DialogJoinedResponse
+	(*DialogLeftRequest)(nil),      // 23: kith.v1.DialogLeftRequest
+	(*DialogLeftResponse)(nil),     // 24: kith.v1.DialogLeftResponse
+	(*DialogTurnedRequest)(nil),    // 25: kith.v1.DialogTurnedRequest
+	(*DialogTurnedResponse)(nil),   // 26: kith.v1.DialogTurnedResponse
+	(*DialogDesertedRequest)(nil),  // 27: kith.v1.DialogDesertedRequest
+	(*DialogDesertedResponse)(nil), // 28: kith.v1.DialogDesertedResponse
+	(*DialogHidRequest)(nil),       // 29: kith.v1.DialogHidRequest
+	(*DialogHidResponse)(nil),      // 30: kith.v1.DialogHidResponse
+	(*DialogMentionRequest)(nil),   // 31: kith.v1.DialogMentionRequest
+	(*DialogMentionResponse)(nil),  // 32: kith.v1.DialogMentionResponse
+	(*DialogJoined)(nil),           // 33: kith.v1.DialogJoined
+	(*DialogLeft)(nil),             // 34: kith.v1.DialogLeft
+	(*MessagesHidden)(nil),         // 35: kith.v1.MessagesHidden
+	(*DialogChanged)(nil),          // 36: kith.v1.DialogChanged
+	(*Mentioned)(nil),              // 37: kith.v1.Mentioned
+	(*Dialog)(nil),                 // 38: kith.v1.Dialog
+	(*DialogEntry)(nil),            // 39: kith.v1.DialogEntry
+	(*PinnedDialogs)(nil),          // 40: kith.v1.PinnedDialogs
+	(*PersonItem)(nil),             // 41: kith.v1.PersonItem
+	(*DialogState)(nil),            // 42: kith.v1.DialogState
+	(*DialogInfo)(nil),             // 43: kith.v1.DialogInfo
+	(Side)(0),                      // 44: kith.v1.Side
+	(*TextEntity)(nil),             // 45: kith.v1.TextEntity
+	(*Event)(nil),                  // 46: kith.v1.Event
 }
 var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.ListDialogsResponse.dialogs:type_name -> kith.v1.DialogItem
 	3,  // 1: kith.v1.ListDialogsResponse.totals:type_name -> kith.v1.UnreadTotals
-	39, // 2: kith.v1.ListDialogsResponse.people:type_name -> kith.v1.PersonItem
+	41, // 2: kith.v1.ListDialogsResponse.people:type_name -> kith.v1.PersonItem
 	4,  // 3: kith.v1.DialogItem.settings:type_name -> kith.v1.DialogSettings
-	40, // 4: kith.v1.DialogItem.state:type_name -> kith.v1.DialogState
-	41, // 5: kith.v1.DialogItem.info:type_name -> kith.v1.DialogInfo
-	42, // 6: kith.v1.DialogItem.side:type_name -> kith.v1.Side
+	42, // 4: kith.v1.DialogItem.state:type_name -> kith.v1.DialogState
+	43, // 5: kith.v1.DialogItem.info:type_name -> kith.v1.DialogInfo
+	44, // 6: kith.v1.DialogItem.side:type_name -> kith.v1.Side
 	5,  // 7: kith.v1.DialogSettings.draft:type_name -> kith.v1.Draft
-	43, // 8: kith.v1.Draft.entities:type_name -> kith.v1.TextEntity
+	45, // 8: kith.v1.Draft.entities:type_name -> kith.v1.TextEntity
 	8,  // 9: kith.v1.SyncResponse.dialogs:type_name -> kith.v1.SyncedDialog
-	39, // 10: kith.v1.SyncResponse.people:type_name -> kith.v1.PersonItem
+	41, // 10: kith.v1.SyncResponse.people:type_name -> kith.v1.PersonItem
 	2,  // 11: kith.v1.SyncedDialog.dialog:type_name -> kith.v1.DialogItem
-	44, // 12: kith.v1.SyncedDialog.events:type_name -> kith.v1.Event
-	43, // 13: kith.v1.SetDraftRequest.entities:type_name -> kith.v1.TextEntity
-	42, // 14: kith.v1.DialogTurnedRequest.side:type_name -> kith.v1.Side
-	42, // 15: kith.v1.DialogJoined.side:type_name -> kith.v1.Side
+	46, // 12: kith.v1.SyncedDialog.events:type_name -> kith.v1.Event
+	45, // 13: kith.v1.SetDraftRequest.entities:type_name -> kith.v1.TextEntity
+	44, // 14: kith.v1.DialogTurnedRequest.side:type_name -> kith.v1.Side
+	44, // 15: kith.v1.DialogJoined.side:type_name -> kith.v1.Side
 	4,  // 16: kith.v1.Dialog.settings:type_name -> kith.v1.DialogSettings
-	42, // 17: kith.v1.Dialog.side:type_name -> kith.v1.Side
+	44, // 17: kith.v1.Dialog.side:type_name -> kith.v1.Side
 	0,  // 18: kith.v1.Dialogs.List:input_type -> kith.v1.ListDialogsRequest
 	6,  // 19: kith.v1.Dialogs.Sync:input_type -> kith.v1.SyncRequest
 	9,  // 20: kith.v1.Dialogs.SetPinned:input_type -> kith.v1.SetPinnedRequest
@@ -2658,23 +2773,25 @@ var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	21, // 26: kith.v1.Dialogs.Joined:input_type -> kith.v1.DialogJoinedRequest
 	23, // 27: kith.v1.Dialogs.Left:input_type -> kith.v1.DialogLeftRequest
 	25, // 28: kith.v1.Dialogs.Turned:input_type -> kith.v1.DialogTurnedRequest
-	27, // 29: kith.v1.Dialogs.Hid:input_type -> kith.v1.DialogHidRequest
-	29, // 30: kith.v1.Dialogs.Mention:input_type -> kith.v1.DialogMentionRequest
-	1,  // 31: kith.v1.Dialogs.List:output_type -> kith.v1.ListDialogsResponse
-	7,  // 32: kith.v1.Dialogs.Sync:output_type -> kith.v1.SyncResponse
-	10, // 33: kith.v1.Dialogs.SetPinned:output_type -> kith.v1.SetPinnedResponse
-	12, // 34: kith.v1.Dialogs.SetMuted:output_type -> kith.v1.SetMutedResponse
-	14, // 35: kith.v1.Dialogs.SetArchived:output_type -> kith.v1.SetArchivedResponse
-	16, // 36: kith.v1.Dialogs.SetHidden:output_type -> kith.v1.SetHiddenResponse
-	18, // 37: kith.v1.Dialogs.SetDraft:output_type -> kith.v1.SetDraftResponse
-	20, // 38: kith.v1.Dialogs.MarkUnread:output_type -> kith.v1.MarkUnreadResponse
-	22, // 39: kith.v1.Dialogs.Joined:output_type -> kith.v1.DialogJoinedResponse
-	24, // 40: kith.v1.Dialogs.Left:output_type -> kith.v1.DialogLeftResponse
-	26, // 41: kith.v1.Dialogs.Turned:output_type -> kith.v1.DialogTurnedResponse
-	28, // 42: kith.v1.Dialogs.Hid:output_type -> kith.v1.DialogHidResponse
-	30, // 43: kith.v1.Dialogs.Mention:output_type -> kith.v1.DialogMentionResponse
-	31, // [31:44] is the sub-list for method output_type
-	18, // [18:31] is the sub-list for method input_type
+	27, // 29: kith.v1.Dialogs.Deserted:input_type -> kith.v1.DialogDesertedRequest
+	29, // 30: kith.v1.Dialogs.Hid:input_type -> kith.v1.DialogHidRequest
+	31, // 31: kith.v1.Dialogs.Mention:input_type -> kith.v1.DialogMentionRequest
+	1,  // 32: kith.v1.Dialogs.List:output_type -> kith.v1.ListDialogsResponse
+	7,  // 33: kith.v1.Dialogs.Sync:output_type -> kith.v1.SyncResponse
+	10, // 34: kith.v1.Dialogs.SetPinned:output_type -> kith.v1.SetPinnedResponse
+	12, // 35: kith.v1.Dialogs.SetMuted:output_type -> kith.v1.SetMutedResponse
+	14, // 36: kith.v1.Dialogs.SetArchived:output_type -> kith.v1.SetArchivedResponse
+	16, // 37: kith.v1.Dialogs.SetHidden:output_type -> kith.v1.SetHiddenResponse
+	18, // 38: kith.v1.Dialogs.SetDraft:output_type -> kith.v1.SetDraftResponse
+	20, // 39: kith.v1.Dialogs.MarkUnread:output_type -> kith.v1.MarkUnreadResponse
+	22, // 40: kith.v1.Dialogs.Joined:output_type -> kith.v1.DialogJoinedResponse
+	24, // 41: kith.v1.Dialogs.Left:output_type -> kith.v1.DialogLeftResponse
+	26, // 42: kith.v1.Dialogs.Turned:output_type -> kith.v1.DialogTurnedResponse
+	28, // 43: kith.v1.Dialogs.Deserted:output_type -> kith.v1.DialogDesertedResponse
+	30, // 44: kith.v1.Dialogs.Hid:output_type -> kith.v1.DialogHidResponse
+	32, // 45: kith.v1.Dialogs.Mention:output_type -> kith.v1.DialogMentionResponse
+	32, // [32:46] is the sub-list for method output_type
+	18, // [18:32] is the sub-list for method input_type
 	18, // [18:18] is the sub-list for extension type_name
 	18, // [18:18] is the sub-list for extension extendee
 	0,  // [0:18] is the sub-list for field type_name
@@ -2697,7 +2814,7 @@ func file_actors_feature_dialogs_dialogs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_dialogs_dialogs_proto_rawDesc), len(file_actors_feature_dialogs_dialogs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -466,6 +466,7 @@ type ApproachDirectResponse struct {
 	Asks          bool   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`
 	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                        // End of the user's log: this answer includes all blocks up to there.
 	ByGroup       bool   `protobuf:"varint,4,opt,name=by_group,json=byGroup,proto3" json:"by_group,omitempty"` // Without the group that they share, the user would be asked.
+	TooMany       bool   `protobuf:"varint,5,opt,name=too_many,json=tooMany,proto3" json:"too_many,omitempty"` // It would be a request, and the caller has made too many.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -528,6 +529,93 @@ func (x *ApproachDirectResponse) GetByGroup() bool {
 	return false
 }
 
+func (x *ApproachDirectResponse) GetTooMany() bool {
+	if x != nil {
+		return x.TooMany
+	}
+	return false
+}
+
+type MayRequestRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayRequestRequest) Reset() {
+	*x = MayRequestRequest{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayRequestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayRequestRequest) ProtoMessage() {}
+
+func (x *MayRequestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayRequestRequest.ProtoReflect.Descriptor instead.
+func (*MayRequestRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{10}
+}
+
+type MayRequestResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayRequestResponse) Reset() {
+	*x = MayRequestResponse{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayRequestResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayRequestResponse) ProtoMessage() {}
+
+func (x *MayRequestResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayRequestResponse.ProtoReflect.Descriptor instead.
+func (*MayRequestResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *MayRequestResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 // ShutDirectRequest names the other person. The caller is the one who has changed their mind.
 type ShutDirectRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -541,7 +629,7 @@ type ShutDirectRequest struct {
 
 func (x *ShutDirectRequest) Reset() {
 	*x = ShutDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +641,7 @@ func (x *ShutDirectRequest) String() string {
 func (*ShutDirectRequest) ProtoMessage() {}
 
 func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[10]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +654,7 @@ func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutDirectRequest.ProtoReflect.Descriptor instead.
 func (*ShutDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ShutDirectRequest) GetUserId() string {
@@ -605,7 +693,7 @@ type ShutDirectResponse struct {
 
 func (x *ShutDirectResponse) Reset() {
 	*x = ShutDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +705,7 @@ func (x *ShutDirectResponse) String() string {
 func (*ShutDirectResponse) ProtoMessage() {}
 
 func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[11]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +718,7 @@ func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutDirectResponse.ProtoReflect.Descriptor instead.
 func (*ShutDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
 }
 
 // DirectOpened is the first event of a direct conversation.
@@ -643,7 +731,7 @@ type DirectOpened struct {
 
 func (x *DirectOpened) Reset() {
 	*x = DirectOpened{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +743,7 @@ func (x *DirectOpened) String() string {
 func (*DirectOpened) ProtoMessage() {}
 
 func (x *DirectOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +756,7 @@ func (x *DirectOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectOpened.ProtoReflect.Descriptor instead.
 func (*DirectOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DirectOpened) GetUserIds() []string {
@@ -692,7 +780,7 @@ type DirectDoor struct {
 
 func (x *DirectDoor) Reset() {
 	*x = DirectDoor{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +792,7 @@ func (x *DirectDoor) String() string {
 func (*DirectDoor) ProtoMessage() {}
 
 func (x *DirectDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +805,7 @@ func (x *DirectDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectDoor.ProtoReflect.Descriptor instead.
 func (*DirectDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DirectDoor) GetBlocked() bool {
@@ -746,6 +834,51 @@ func (x *DirectDoor) GetDeclined() bool {
 		return x.Declined
 	}
 	return false
+}
+
+// RequestsMade says how many strangers the user has asked for a direct conversation lately.
+type RequestsMade struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestsMade) Reset() {
+	*x = RequestsMade{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestsMade) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestsMade) ProtoMessage() {}
+
+func (x *RequestsMade) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestsMade.ProtoReflect.Descriptor instead.
+func (*RequestsMade) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *RequestsMade) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
+	}
+	return 0
 }
 
 var File_actors_feature_directs_directs_proto protoreflect.FileDescriptor
@@ -779,12 +912,16 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"Y\n" +
 	"\x15ApproachDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"|\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x97\x01\n" +
 	"\x16ApproachDirectResponse\x12!\n" +
 	"\x04side\x18\x01 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x19\n" +
-	"\bby_group\x18\x04 \x01(\bR\abyGroup\"{\n" +
+	"\bby_group\x18\x04 \x01(\bR\abyGroup\x12\x19\n" +
+	"\btoo_many\x18\x05 \x01(\bR\atooMany\"\x13\n" +
+	"\x11MayRequestRequest\"&\n" +
+	"\x12MayRequestResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"{\n" +
 	"\x11ShutDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x10\n" +
@@ -799,13 +936,17 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12!\n" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x1a\n" +
-	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x012\xc0\x04\n" +
+	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"y\n" +
+	"\fRequestsMade\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\x96\x05\n" +
 	"\aDirects\x12R\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x11\x8a\xb5\x18\r\b\x02\"\auser_id@\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12c\n" +
 	"\aDecline\x12\x1d.kith.v1.DeclineDirectRequest\x1a\x1e.kith.v1.DeclineDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12_\n" +
 	"\x05Clear\x12\x1b.kith.v1.ClearDirectRequest\x1a\x1c.kith.v1.ClearDirectResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\bApproach\x12\x1e.kith.v1.ApproachDirectRequest\x1a\x1f.kith.v1.ApproachDirectResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\n" +
+	"MayRequest\x12\x1a.kith.v1.MayRequestRequest\x1a\x1b.kith.v1.MayRequestResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\x04Shut\x12\x1a.kith.v1.ShutDirectRequest\x1a\x1b.kith.v1.ShutDirectResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -820,7 +961,7 @@ func file_actors_feature_directs_directs_proto_rawDescGZIP() []byte {
 	return file_actors_feature_directs_directs_proto_rawDescData
 }
 
-var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*OpenDirectRequest)(nil),      // 0: kith.v1.OpenDirectRequest
 	(*OpenDirectResponse)(nil),     // 1: kith.v1.OpenDirectResponse
@@ -832,30 +973,35 @@ var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*ClearDirectResponse)(nil),    // 7: kith.v1.ClearDirectResponse
 	(*ApproachDirectRequest)(nil),  // 8: kith.v1.ApproachDirectRequest
 	(*ApproachDirectResponse)(nil), // 9: kith.v1.ApproachDirectResponse
-	(*ShutDirectRequest)(nil),      // 10: kith.v1.ShutDirectRequest
-	(*ShutDirectResponse)(nil),     // 11: kith.v1.ShutDirectResponse
-	(*DirectOpened)(nil),           // 12: kith.v1.DirectOpened
-	(*DirectDoor)(nil),             // 13: kith.v1.DirectDoor
-	(Side)(0),                      // 14: kith.v1.Side
+	(*MayRequestRequest)(nil),      // 10: kith.v1.MayRequestRequest
+	(*MayRequestResponse)(nil),     // 11: kith.v1.MayRequestResponse
+	(*ShutDirectRequest)(nil),      // 12: kith.v1.ShutDirectRequest
+	(*ShutDirectResponse)(nil),     // 13: kith.v1.ShutDirectResponse
+	(*DirectOpened)(nil),           // 14: kith.v1.DirectOpened
+	(*DirectDoor)(nil),             // 15: kith.v1.DirectDoor
+	(*RequestsMade)(nil),           // 16: kith.v1.RequestsMade
+	(Side)(0),                      // 17: kith.v1.Side
 }
 var file_actors_feature_directs_directs_proto_depIdxs = []int32{
-	14, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
-	14, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
-	14, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
+	17, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
+	17, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
+	17, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
 	0,  // 3: kith.v1.Directs.Open:input_type -> kith.v1.OpenDirectRequest
 	2,  // 4: kith.v1.Directs.Accept:input_type -> kith.v1.AcceptDirectRequest
 	4,  // 5: kith.v1.Directs.Decline:input_type -> kith.v1.DeclineDirectRequest
 	6,  // 6: kith.v1.Directs.Clear:input_type -> kith.v1.ClearDirectRequest
 	8,  // 7: kith.v1.Directs.Approach:input_type -> kith.v1.ApproachDirectRequest
-	10, // 8: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
-	1,  // 9: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
-	3,  // 10: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
-	5,  // 11: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
-	7,  // 12: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
-	9,  // 13: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
-	11, // 14: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
-	9,  // [9:15] is the sub-list for method output_type
-	3,  // [3:9] is the sub-list for method input_type
+	10, // 8: kith.v1.Directs.MayRequest:input_type -> kith.v1.MayRequestRequest
+	12, // 9: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
+	1,  // 10: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
+	3,  // 11: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
+	5,  // 12: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
+	7,  // 13: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
+	9,  // 14: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
+	11, // 15: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
+	13, // 16: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
+	10, // [10:17] is the sub-list for method output_type
+	3,  // [3:10] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -874,7 +1020,7 @@ func file_actors_feature_directs_directs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directs_directs_proto_rawDesc), len(file_actors_feature_directs_directs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -819,6 +819,174 @@ func (x *InviteAllResponse) GetInvited() []string {
 	return nil
 }
 
+type AddedByRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddedByRequest) Reset() {
+	*x = AddedByRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddedByRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddedByRequest) ProtoMessage() {}
+
+func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddedByRequest.ProtoReflect.Descriptor instead.
+func (*AddedByRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AddedByRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type AddedByResponse struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // At most the latest 500.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *AddedByResponse) Reset() {
+	*x = AddedByResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddedByResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddedByResponse) ProtoMessage() {}
+
+func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddedByResponse.ProtoReflect.Descriptor instead.
+func (*AddedByResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *AddedByResponse) GetConversationIds() []uint64 {
+	if x != nil {
+		return x.ConversationIds
+	}
+	return nil
+}
+
+type VoidInvitationsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // User number.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoidInvitationsRequest) Reset() {
+	*x = VoidInvitationsRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoidInvitationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoidInvitationsRequest) ProtoMessage() {}
+
+func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoidInvitationsRequest.ProtoReflect.Descriptor instead.
+func (*VoidInvitationsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *VoidInvitationsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type VoidInvitationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoidInvitationsResponse) Reset() {
+	*x = VoidInvitationsResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoidInvitationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoidInvitationsResponse) ProtoMessage() {}
+
+func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoidInvitationsResponse.ProtoReflect.Descriptor instead.
+func (*VoidInvitationsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
+}
+
 type InvitationsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -827,7 +995,7 @@ type InvitationsRequest struct {
 
 func (x *InvitationsRequest) Reset() {
 	*x = InvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +1007,7 @@ func (x *InvitationsRequest) String() string {
 func (*InvitationsRequest) ProtoMessage() {}
 
 func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +1020,7 @@ func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
 }
 
 // InvitationsResponse lists the invitations in the order of their conversation ids.
@@ -865,7 +1033,7 @@ type InvitationsResponse struct {
 
 func (x *InvitationsResponse) Reset() {
 	*x = InvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +1045,7 @@ func (x *InvitationsResponse) String() string {
 func (*InvitationsResponse) ProtoMessage() {}
 
 func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +1058,7 @@ func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InvitationsResponse) GetInvitations() []*Invitation {
@@ -910,7 +1078,7 @@ type DeclineInvitationRequest struct {
 
 func (x *DeclineInvitationRequest) Reset() {
 	*x = DeclineInvitationRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1090,7 @@ func (x *DeclineInvitationRequest) String() string {
 func (*DeclineInvitationRequest) ProtoMessage() {}
 
 func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1103,7 @@ func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationRequest.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeclineInvitationRequest) GetConversationId() uint64 {
@@ -960,7 +1128,7 @@ type DeclineInvitationResponse struct {
 
 func (x *DeclineInvitationResponse) Reset() {
 	*x = DeclineInvitationResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1140,7 @@ func (x *DeclineInvitationResponse) String() string {
 func (*DeclineInvitationResponse) ProtoMessage() {}
 
 func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +1153,7 @@ func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationResponse.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
 }
 
 type MayAddRequest struct {
@@ -998,7 +1166,7 @@ type MayAddRequest struct {
 
 func (x *MayAddRequest) Reset() {
 	*x = MayAddRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1178,7 @@ func (x *MayAddRequest) String() string {
 func (*MayAddRequest) ProtoMessage() {}
 
 func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1191,7 @@ func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddRequest.ProtoReflect.Descriptor instead.
 func (*MayAddRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MayAddRequest) GetUserId() string {
@@ -1049,7 +1217,7 @@ type MayAddResponse struct {
 
 func (x *MayAddResponse) Reset() {
 	*x = MayAddResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1229,7 @@ func (x *MayAddResponse) String() string {
 func (*MayAddResponse) ProtoMessage() {}
 
 func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1242,7 @@ func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddResponse.ProtoReflect.Descriptor instead.
 func (*MayAddResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MayAddResponse) GetYes() bool {
@@ -1094,7 +1262,7 @@ type InvitedRequest struct {
 
 func (x *InvitedRequest) Reset() {
 	*x = InvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1274,7 @@ func (x *InvitedRequest) String() string {
 func (*InvitedRequest) ProtoMessage() {}
 
 func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1287,7 @@ func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedRequest.ProtoReflect.Descriptor instead.
 func (*InvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *InvitedRequest) GetConversationId() uint64 {
@@ -1144,7 +1312,7 @@ type InvitedResponse struct {
 
 func (x *InvitedResponse) Reset() {
 	*x = InvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1324,7 @@ func (x *InvitedResponse) String() string {
 func (*InvitedResponse) ProtoMessage() {}
 
 func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1337,7 @@ func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedResponse.ProtoReflect.Descriptor instead.
 func (*InvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
 }
 
 type UninvitedRequest struct {
@@ -1182,7 +1350,7 @@ type UninvitedRequest struct {
 
 func (x *UninvitedRequest) Reset() {
 	*x = UninvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1362,7 @@ func (x *UninvitedRequest) String() string {
 func (*UninvitedRequest) ProtoMessage() {}
 
 func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1375,7 @@ func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedRequest.ProtoReflect.Descriptor instead.
 func (*UninvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UninvitedRequest) GetConversationId() uint64 {
@@ -1232,7 +1400,7 @@ type UninvitedResponse struct {
 
 func (x *UninvitedResponse) Reset() {
 	*x = UninvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1412,7 @@ func (x *UninvitedResponse) String() string {
 func (*UninvitedResponse) ProtoMessage() {}
 
 func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1425,7 @@ func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedResponse.ProtoReflect.Descriptor instead.
 func (*UninvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
 }
 
 type InvitationEndsRequest struct {
@@ -1269,7 +1437,7 @@ type InvitationEndsRequest struct {
 
 func (x *InvitationEndsRequest) Reset() {
 	*x = InvitationEndsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1449,7 @@ func (x *InvitationEndsRequest) String() string {
 func (*InvitationEndsRequest) ProtoMessage() {}
 
 func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1462,7 @@ func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *InvitationEndsRequest) GetUserId() string {
@@ -1312,7 +1480,7 @@ type InvitationEndsResponse struct {
 
 func (x *InvitationEndsResponse) Reset() {
 	*x = InvitationEndsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1492,7 @@ func (x *InvitationEndsResponse) String() string {
 func (*InvitationEndsResponse) ProtoMessage() {}
 
 func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1505,7 @@ func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
 }
 
 type JoinRequest struct {
@@ -1350,7 +1518,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1362,7 +1530,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1375,7 +1543,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JoinRequest) GetConversationId() uint64 {
@@ -1400,7 +1568,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1580,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1593,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
 }
 
 type LeaveRequest struct {
@@ -1438,7 +1606,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1618,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1631,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LeaveRequest) GetConversationId() uint64 {
@@ -1488,7 +1656,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1668,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1681,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
 }
 
 // RemoveRequest removes a person. They cannot join again until an admin invites or unbans
@@ -1529,7 +1697,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1709,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1722,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RemoveRequest) GetConversationId() uint64 {
@@ -1586,7 +1754,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1766,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1779,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
 type BansRequest struct {
@@ -1625,7 +1793,7 @@ type BansRequest struct {
 
 func (x *BansRequest) Reset() {
 	*x = BansRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1805,7 @@ func (x *BansRequest) String() string {
 func (*BansRequest) ProtoMessage() {}
 
 func (x *BansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1818,7 @@ func (x *BansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansRequest.ProtoReflect.Descriptor instead.
 func (*BansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BansRequest) GetConversationId() uint64 {
@@ -1684,7 +1852,7 @@ type BansResponse struct {
 
 func (x *BansResponse) Reset() {
 	*x = BansResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1696,7 +1864,7 @@ func (x *BansResponse) String() string {
 func (*BansResponse) ProtoMessage() {}
 
 func (x *BansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1709,7 +1877,7 @@ func (x *BansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansResponse.ProtoReflect.Descriptor instead.
 func (*BansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BansResponse) GetUsers() []*BannedUser {
@@ -1737,7 +1905,7 @@ type BannedUser struct {
 
 func (x *BannedUser) Reset() {
 	*x = BannedUser{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1917,7 @@ func (x *BannedUser) String() string {
 func (*BannedUser) ProtoMessage() {}
 
 func (x *BannedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1930,7 @@ func (x *BannedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BannedUser.ProtoReflect.Descriptor instead.
 func (*BannedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BannedUser) GetUserId() string {
@@ -1797,7 +1965,7 @@ type UnbanRequest struct {
 
 func (x *UnbanRequest) Reset() {
 	*x = UnbanRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1977,7 @@ func (x *UnbanRequest) String() string {
 func (*UnbanRequest) ProtoMessage() {}
 
 func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1990,7 @@ func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanRequest.ProtoReflect.Descriptor instead.
 func (*UnbanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UnbanRequest) GetConversationId() uint64 {
@@ -1854,7 +2022,7 @@ type UnbanResponse struct {
 
 func (x *UnbanResponse) Reset() {
 	*x = UnbanResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +2034,7 @@ func (x *UnbanResponse) String() string {
 func (*UnbanResponse) ProtoMessage() {}
 
 func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +2047,7 @@ func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanResponse.ProtoReflect.Descriptor instead.
 func (*UnbanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
 }
 
 // SetRoleRequest makes a member an admin, or an admin a member. With the role OWNER, the
@@ -1896,7 +2064,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1908,7 +2076,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1921,7 +2089,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SetRoleRequest) GetConversationId() uint64 {
@@ -1960,7 +2128,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2140,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2153,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
 // ChangeGroupRequest changes only the fields that are set. For the name and the announcement,
@@ -2006,7 +2174,7 @@ type ChangeGroupRequest struct {
 
 func (x *ChangeGroupRequest) Reset() {
 	*x = ChangeGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2186,7 @@ func (x *ChangeGroupRequest) String() string {
 func (*ChangeGroupRequest) ProtoMessage() {}
 
 func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2199,7 @@ func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ChangeGroupRequest) GetConversationId() uint64 {
@@ -2091,7 +2259,7 @@ type ChangeGroupResponse struct {
 
 func (x *ChangeGroupResponse) Reset() {
 	*x = ChangeGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2271,7 @@ func (x *ChangeGroupResponse) String() string {
 func (*ChangeGroupResponse) ProtoMessage() {}
 
 func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2284,7 @@ func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
 // DissolveRequest ends the conversation for everybody, at once and permanently. Like people
@@ -2131,7 +2299,7 @@ type DissolveRequest struct {
 
 func (x *DissolveRequest) Reset() {
 	*x = DissolveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2311,7 @@ func (x *DissolveRequest) String() string {
 func (*DissolveRequest) ProtoMessage() {}
 
 func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2324,7 @@ func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DissolveRequest) GetConversationId() uint64 {
@@ -2181,7 +2349,7 @@ type DissolveResponse struct {
 
 func (x *DissolveResponse) Reset() {
 	*x = DissolveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2361,7 @@ func (x *DissolveResponse) String() string {
 func (*DissolveResponse) ProtoMessage() {}
 
 func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2374,7 @@ func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveResponse.ProtoReflect.Descriptor instead.
 func (*DissolveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
 type VouchRequest struct {
@@ -2219,7 +2387,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2399,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2412,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *VouchRequest) GetConversationId() uint64 {
@@ -2271,7 +2439,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2451,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +2464,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *VouchResponse) GetUserIds() []string {
@@ -2322,7 +2490,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2502,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2515,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -2365,7 +2533,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2545,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2558,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
 // GroupCreated is the first event of a group.
@@ -2403,7 +2571,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2583,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2596,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -2450,7 +2618,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2630,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2643,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -2495,7 +2663,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2675,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2688,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -2540,7 +2708,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2720,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2733,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -2586,7 +2754,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2766,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2779,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -2642,7 +2810,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2654,7 +2822,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2667,7 +2835,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -2714,7 +2882,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2894,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2907,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -2752,7 +2920,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2932,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2945,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -2798,7 +2966,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +2978,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +2991,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -2843,7 +3011,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +3023,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +3036,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -2890,7 +3058,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3070,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3083,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Ban) GetUserId() string {
@@ -2952,7 +3120,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3132,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3145,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3020,7 +3188,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3200,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3213,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -3065,6 +3233,59 @@ func (x *Invitation) GetBy() string {
 func (x *Invitation) GetAt() int64 {
 	if x != nil {
 		return x.At
+	}
+	return 0
+}
+
+// An Adder is somebody who has added the user to groups or channels.
+type Adder struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"`
+	CountsUntil     int64                  `protobuf:"varint,2,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Adder) Reset() {
+	*x = Adder{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Adder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Adder) ProtoMessage() {}
+
+func (x *Adder) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Adder.ProtoReflect.Descriptor instead.
+func (*Adder) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *Adder) GetConversationIds() []uint64 {
+	if x != nil {
+		return x.ConversationIds
+	}
+	return nil
+}
+
+func (x *Adder) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
 	}
 	return 0
 }
@@ -3139,7 +3360,14 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x02 \x03(\tR\arefused\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x18\n" +
-	"\ainvited\x18\x04 \x03(\tR\ainvited\"\x14\n" +
+	"\ainvited\x18\x04 \x03(\tR\ainvited\")\n" +
+	"\x0eAddedByRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"<\n" +
+	"\x0fAddedByResponse\x12)\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\".\n" +
+	"\x16VoidInvitationsRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x19\n" +
+	"\x17VoidInvitationsResponse\"\x14\n" +
 	"\x12InvitationsRequest\"L\n" +
 	"\x13InvitationsResponse\x125\n" +
 	"\vinvitations\x18\x01 \x03(\v2\x13.kith.v1.InvitationR\vinvitations\"b\n" +
@@ -3284,7 +3512,10 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"Invitation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x012\xe1\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xc0\x01\n" +
+	"\x05Adder\x12)\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12!\n" +
+	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x012\x85\x10\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -3292,7 +3523,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\aMembers\x12\x1c.kith.v1.GroupMembersRequest\x1a\x1d.kith.v1.GroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12T\n" +
 	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
 	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12N\n" +
-	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12U\n" +
+	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12I\n" +
+	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
+	"\x04Void\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\vInvitations\x12\x1b.kith.v1.InvitationsRequest\x1a\x1c.kith.v1.InvitationsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12m\n" +
 	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12S\n" +
 	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12X\n" +
@@ -3322,7 +3555,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),        // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),       // 1: kith.v1.CreateGroupResponse
@@ -3335,119 +3568,128 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*InviteResponse)(nil),            // 8: kith.v1.InviteResponse
 	(*InviteAllRequest)(nil),          // 9: kith.v1.InviteAllRequest
 	(*InviteAllResponse)(nil),         // 10: kith.v1.InviteAllResponse
-	(*InvitationsRequest)(nil),        // 11: kith.v1.InvitationsRequest
-	(*InvitationsResponse)(nil),       // 12: kith.v1.InvitationsResponse
-	(*DeclineInvitationRequest)(nil),  // 13: kith.v1.DeclineInvitationRequest
-	(*DeclineInvitationResponse)(nil), // 14: kith.v1.DeclineInvitationResponse
-	(*MayAddRequest)(nil),             // 15: kith.v1.MayAddRequest
-	(*MayAddResponse)(nil),            // 16: kith.v1.MayAddResponse
-	(*InvitedRequest)(nil),            // 17: kith.v1.InvitedRequest
-	(*InvitedResponse)(nil),           // 18: kith.v1.InvitedResponse
-	(*UninvitedRequest)(nil),          // 19: kith.v1.UninvitedRequest
-	(*UninvitedResponse)(nil),         // 20: kith.v1.UninvitedResponse
-	(*InvitationEndsRequest)(nil),     // 21: kith.v1.InvitationEndsRequest
-	(*InvitationEndsResponse)(nil),    // 22: kith.v1.InvitationEndsResponse
-	(*JoinRequest)(nil),               // 23: kith.v1.JoinRequest
-	(*JoinResponse)(nil),              // 24: kith.v1.JoinResponse
-	(*LeaveRequest)(nil),              // 25: kith.v1.LeaveRequest
-	(*LeaveResponse)(nil),             // 26: kith.v1.LeaveResponse
-	(*RemoveRequest)(nil),             // 27: kith.v1.RemoveRequest
-	(*RemoveResponse)(nil),            // 28: kith.v1.RemoveResponse
-	(*BansRequest)(nil),               // 29: kith.v1.BansRequest
-	(*BansResponse)(nil),              // 30: kith.v1.BansResponse
-	(*BannedUser)(nil),                // 31: kith.v1.BannedUser
-	(*UnbanRequest)(nil),              // 32: kith.v1.UnbanRequest
-	(*UnbanResponse)(nil),             // 33: kith.v1.UnbanResponse
-	(*SetRoleRequest)(nil),            // 34: kith.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),           // 35: kith.v1.SetRoleResponse
-	(*ChangeGroupRequest)(nil),        // 36: kith.v1.ChangeGroupRequest
-	(*ChangeGroupResponse)(nil),       // 37: kith.v1.ChangeGroupResponse
-	(*DissolveRequest)(nil),           // 38: kith.v1.DissolveRequest
-	(*DissolveResponse)(nil),          // 39: kith.v1.DissolveResponse
-	(*VouchRequest)(nil),              // 40: kith.v1.VouchRequest
-	(*VouchResponse)(nil),             // 41: kith.v1.VouchResponse
-	(*DissolvePageRequest)(nil),       // 42: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),      // 43: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),              // 44: kith.v1.GroupCreated
-	(*MemberJoined)(nil),              // 45: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                // 46: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),             // 47: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),               // 48: kith.v1.RoleChanged
-	(*GroupChanged)(nil),              // 49: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),            // 50: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),             // 51: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),        // 52: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),           // 53: kith.v1.InvitationEnded
-	(*Ban)(nil),                       // 54: kith.v1.Ban
-	(*InvitedPerson)(nil),             // 55: kith.v1.InvitedPerson
-	(*Invitation)(nil),                // 56: kith.v1.Invitation
-	(*Permissions)(nil),               // 57: kith.v1.Permissions
-	(JoinRule)(0),                     // 58: kith.v1.JoinRule
-	(Role)(0),                         // 59: kith.v1.Role
-	(Conversation_Type)(0),            // 60: kith.v1.Conversation.Type
+	(*AddedByRequest)(nil),            // 11: kith.v1.AddedByRequest
+	(*AddedByResponse)(nil),           // 12: kith.v1.AddedByResponse
+	(*VoidInvitationsRequest)(nil),    // 13: kith.v1.VoidInvitationsRequest
+	(*VoidInvitationsResponse)(nil),   // 14: kith.v1.VoidInvitationsResponse
+	(*InvitationsRequest)(nil),        // 15: kith.v1.InvitationsRequest
+	(*InvitationsResponse)(nil),       // 16: kith.v1.InvitationsResponse
+	(*DeclineInvitationRequest)(nil),  // 17: kith.v1.DeclineInvitationRequest
+	(*DeclineInvitationResponse)(nil), // 18: kith.v1.DeclineInvitationResponse
+	(*MayAddRequest)(nil),             // 19: kith.v1.MayAddRequest
+	(*MayAddResponse)(nil),            // 20: kith.v1.MayAddResponse
+	(*InvitedRequest)(nil),            // 21: kith.v1.InvitedRequest
+	(*InvitedResponse)(nil),           // 22: kith.v1.InvitedResponse
+	(*UninvitedRequest)(nil),          // 23: kith.v1.UninvitedRequest
+	(*UninvitedResponse)(nil),         // 24: kith.v1.UninvitedResponse
+	(*InvitationEndsRequest)(nil),     // 25: kith.v1.InvitationEndsRequest
+	(*InvitationEndsResponse)(nil),    // 26: kith.v1.InvitationEndsResponse
+	(*JoinRequest)(nil),               // 27: kith.v1.JoinRequest
+	(*JoinResponse)(nil),              // 28: kith.v1.JoinResponse
+	(*LeaveRequest)(nil),              // 29: kith.v1.LeaveRequest
+	(*LeaveResponse)(nil),             // 30: kith.v1.LeaveResponse
+	(*RemoveRequest)(nil),             // 31: kith.v1.RemoveRequest
+	(*RemoveResponse)(nil),            // 32: kith.v1.RemoveResponse
+	(*BansRequest)(nil),               // 33: kith.v1.BansRequest
+	(*BansResponse)(nil),              // 34: kith.v1.BansResponse
+	(*BannedUser)(nil),                // 35: kith.v1.BannedUser
+	(*UnbanRequest)(nil),              // 36: kith.v1.UnbanRequest
+	(*UnbanResponse)(nil),             // 37: kith.v1.UnbanResponse
+	(*SetRoleRequest)(nil),            // 38: kith.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),           // 39: kith.v1.SetRoleResponse
+	(*ChangeGroupRequest)(nil),        // 40: kith.v1.ChangeGroupRequest
+	(*ChangeGroupResponse)(nil),       // 41: kith.v1.ChangeGroupResponse
+	(*DissolveRequest)(nil),           // 42: kith.v1.DissolveRequest
+	(*DissolveResponse)(nil),          // 43: kith.v1.DissolveResponse
+	(*VouchRequest)(nil),              // 44: kith.v1.VouchRequest
+	(*VouchResponse)(nil),             // 45: kith.v1.VouchResponse
+	(*DissolvePageRequest)(nil),       // 46: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),      // 47: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),              // 48: kith.v1.GroupCreated
+	(*MemberJoined)(nil),              // 49: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                // 50: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),             // 51: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),               // 52: kith.v1.RoleChanged
+	(*GroupChanged)(nil),              // 53: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),            // 54: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),             // 55: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),        // 56: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),           // 57: kith.v1.InvitationEnded
+	(*Ban)(nil),                       // 58: kith.v1.Ban
+	(*InvitedPerson)(nil),             // 59: kith.v1.InvitedPerson
+	(*Invitation)(nil),                // 60: kith.v1.Invitation
+	(*Adder)(nil),                     // 61: kith.v1.Adder
+	(*Permissions)(nil),               // 62: kith.v1.Permissions
+	(JoinRule)(0),                     // 63: kith.v1.JoinRule
+	(Role)(0),                         // 64: kith.v1.Role
+	(Conversation_Type)(0),            // 65: kith.v1.Conversation.Type
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	57, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	58, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	57, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	58, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	59, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	60, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	62, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	63, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	62, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	63, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	64, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	65, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
 	6,  // 6: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	59, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	56, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
-	31, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	59, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	57, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	58, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	59, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	57, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	58, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	56, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	64, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	60, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	35, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
+	64, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	62, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	63, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	64, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	62, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	63, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	60, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,  // 17: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,  // 18: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,  // 19: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
 	7,  // 20: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
 	9,  // 21: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
-	23, // 22: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
-	11, // 23: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
-	13, // 24: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
-	25, // 25: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
-	27, // 26: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
-	29, // 27: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
-	32, // 28: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
-	34, // 29: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
-	36, // 30: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
-	38, // 31: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
-	40, // 32: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
-	15, // 33: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	17, // 34: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	19, // 35: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	21, // 36: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	42, // 37: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,  // 38: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,  // 39: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,  // 40: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	8,  // 41: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	10, // 42: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	24, // 43: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	12, // 44: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	14, // 45: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	26, // 46: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	28, // 47: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	30, // 48: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	33, // 49: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	35, // 50: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	37, // 51: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	39, // 52: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	41, // 53: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	16, // 54: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	18, // 55: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	20, // 56: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	22, // 57: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	43, // 58: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	38, // [38:59] is the sub-list for method output_type
-	17, // [17:38] is the sub-list for method input_type
+	27, // 22: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
+	11, // 23: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
+	13, // 24: kith.v1.Groups.Void:input_type -> kith.v1.VoidInvitationsRequest
+	15, // 25: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
+	17, // 26: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
+	29, // 27: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
+	31, // 28: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
+	33, // 29: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
+	36, // 30: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
+	38, // 31: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
+	40, // 32: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
+	42, // 33: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
+	44, // 34: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
+	19, // 35: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	21, // 36: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	23, // 37: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	25, // 38: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	46, // 39: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,  // 40: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,  // 41: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,  // 42: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	8,  // 43: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	10, // 44: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	28, // 45: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	12, // 46: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	14, // 47: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	16, // 48: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	18, // 49: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	30, // 50: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	32, // 51: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	34, // 52: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	37, // 53: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	39, // 54: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	41, // 55: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	43, // 56: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	45, // 57: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	20, // 58: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	22, // 59: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	24, // 60: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	26, // 61: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	47, // 62: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	40, // [40:63] is the sub-list for method output_type
+	17, // [17:40] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -3460,14 +3702,14 @@ func file_actors_feature_groups_groups_proto_init() {
 	}
 	file_actors_conversation_conversation_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_groups_groups_proto_msgTypes[36].OneofWrappers = []any{}
+	file_actors_feature_groups_groups_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   57,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -59,3 +59,22 @@ func (InvitationKey) TakeFrom(b Key) (k InvitationKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
 }
+
+// AdderKey is the key of a row of Adder.
+type AdderKey struct {
+	User uint64
+}
+
+// Row says which rows have such keys.
+func (AdderKey) Row() *Adder { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k AdderKey) AppendTo(b Key) Key {
+	return b.U64(k.User)
+}
+
+// TakeFrom splits off a leading key.
+func (AdderKey) TakeFrom(b Key) (k AdderKey, rest Key) {
+	k.User, b = b.TakeU64()
+	return k, b
+}

@@ -27,7 +27,7 @@ type Act int32
 
 const (
 	Act_ACT_UNSPECIFIED Act = 0
-	Act_SEE_PROFILE     Act = 1 // Picture and bio.
+	Act_SEE_PROFILE     Act = 1 // The picture, and the bio unless SEE_BIO says otherwise.
 	Act_SEE_PRESENCE    Act = 2 // Whether they are online, when they were last seen, and their status.
 	Act_SEND_MESSAGE    Act = 3 // Write to them. People who may not can send a request instead.
 	Act_INVITE          Act = 4 // Add them to groups and channels. People who may not can send an invitation.
@@ -36,23 +36,27 @@ const (
 	// address book are contacts, too.
 	Act_FIND_BY_NUMBER Act = 6
 	Act_SEE_GENDER     Act = 7
-	Act_FOLLOW         Act = 8 // Follow their page at once. People who may not can send a request instead.
-	Act_SEE_FOLLOWS    Act = 9 // Who follows them, whom they follow, and how many these are.
+	Act_FOLLOW         Act = 8  // Follow their page at once. People who may not can send a request instead.
+	Act_SEE_FOLLOWS    Act = 9  // Who follows them, whom they follow, and how many these are.
+	Act_SEE_BIO        Act = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
+	Act_SEE_NUMBER     Act = 11 // The phone number, if they have put it into their profile.
 )
 
 // Enum value maps for Act.
 var (
 	Act_name = map[int32]string{
-		0: "ACT_UNSPECIFIED",
-		1: "SEE_PROFILE",
-		2: "SEE_PRESENCE",
-		3: "SEND_MESSAGE",
-		4: "INVITE",
-		5: "CREDIT",
-		6: "FIND_BY_NUMBER",
-		7: "SEE_GENDER",
-		8: "FOLLOW",
-		9: "SEE_FOLLOWS",
+		0:  "ACT_UNSPECIFIED",
+		1:  "SEE_PROFILE",
+		2:  "SEE_PRESENCE",
+		3:  "SEND_MESSAGE",
+		4:  "INVITE",
+		5:  "CREDIT",
+		6:  "FIND_BY_NUMBER",
+		7:  "SEE_GENDER",
+		8:  "FOLLOW",
+		9:  "SEE_FOLLOWS",
+		10: "SEE_BIO",
+		11: "SEE_NUMBER",
 	}
 	Act_value = map[string]int32{
 		"ACT_UNSPECIFIED": 0,
@@ -65,6 +69,8 @@ var (
 		"SEE_GENDER":      7,
 		"FOLLOW":          8,
 		"SEE_FOLLOWS":     9,
+		"SEE_BIO":         10,
+		"SEE_NUMBER":      11,
 	}
 )
 
@@ -163,6 +169,7 @@ const (
 	Reason_BLOCKED            Reason = 2 // The person has blocked them.
 	Reason_EXCEPTION          Reason = 3 // The person has made an exception for them.
 	Reason_RULE               Reason = 4 // The audience that the person has chosen, or the default.
+	Reason_MINOR              Reason = 5 // The audience is smaller than that, because the person is a minor.
 )
 
 // Enum value maps for Reason.
@@ -173,6 +180,7 @@ var (
 		2: "BLOCKED",
 		3: "EXCEPTION",
 		4: "RULE",
+		5: "MINOR",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
@@ -180,6 +188,7 @@ var (
 		"BLOCKED":            2,
 		"EXCEPTION":          3,
 		"RULE":               4,
+		"MINOR":              5,
 	}
 )
 
@@ -525,7 +534,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"first_name\x18\x02 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
-	"\bimported\x18\x05 \x01(\bR\bimported:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xa8\x01\n" +
+	"\bimported\x18\x05 \x01(\bR\bimported:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xc5\x01\n" +
 	"\x03Act\x12\x13\n" +
 	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -540,7 +549,11 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"SEE_GENDER\x10\a\x12\n" +
 	"\n" +
 	"\x06FOLLOW\x10\b\x12\x0f\n" +
-	"\vSEE_FOLLOWS\x10\t*j\n" +
+	"\vSEE_FOLLOWS\x10\t\x12\v\n" +
+	"\aSEE_BIO\x10\n" +
+	"\x12\x0e\n" +
+	"\n" +
+	"SEE_NUMBER\x10\v*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +
@@ -549,13 +562,14 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\bCONTACTS\x10\x03\x12\v\n" +
 	"\aFRIENDS\x10\x04\x12\n" +
 	"\n" +
-	"\x06NOBODY\x10\x05*P\n" +
+	"\x06NOBODY\x10\x05*[\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SELF\x10\x01\x12\v\n" +
 	"\aBLOCKED\x10\x02\x12\r\n" +
 	"\tEXCEPTION\x10\x03\x12\b\n" +
-	"\x04RULE\x10\x04B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04RULE\x10\x04\x12\t\n" +
+	"\x05MINOR\x10\x05B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_may_proto_rawDescOnce sync.Once

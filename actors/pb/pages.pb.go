@@ -1135,6 +1135,94 @@ func (x *ApproachPageResponse) GetAvoids() bool {
 	return false
 }
 
+type ShowsFollowsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowsFollowsRequest) Reset() {
+	*x = ShowsFollowsRequest{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowsFollowsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowsFollowsRequest) ProtoMessage() {}
+
+func (x *ShowsFollowsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowsFollowsRequest.ProtoReflect.Descriptor instead.
+func (*ShowsFollowsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ShowsFollowsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type ShowsFollowsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowsFollowsResponse) Reset() {
+	*x = ShowsFollowsResponse{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowsFollowsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowsFollowsResponse) ProtoMessage() {}
+
+func (x *ShowsFollowsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowsFollowsResponse.ProtoReflect.Descriptor instead.
+func (*ShowsFollowsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ShowsFollowsResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 type AvoidsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1144,7 +1232,7 @@ type AvoidsRequest struct {
 
 func (x *AvoidsRequest) Reset() {
 	*x = AvoidsRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1244,7 @@ func (x *AvoidsRequest) String() string {
 func (*AvoidsRequest) ProtoMessage() {}
 
 func (x *AvoidsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1257,7 @@ func (x *AvoidsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AvoidsRequest.ProtoReflect.Descriptor instead.
 func (*AvoidsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AvoidsRequest) GetUserId() string {
@@ -1188,7 +1276,7 @@ type AvoidsResponse struct {
 
 func (x *AvoidsResponse) Reset() {
 	*x = AvoidsResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1288,7 @@ func (x *AvoidsResponse) String() string {
 func (*AvoidsResponse) ProtoMessage() {}
 
 func (x *AvoidsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1301,7 @@ func (x *AvoidsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AvoidsResponse.ProtoReflect.Descriptor instead.
 func (*AvoidsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AvoidsResponse) GetYes() bool {
@@ -1233,7 +1321,7 @@ type LeadToPageRequest struct {
 
 func (x *LeadToPageRequest) Reset() {
 	*x = LeadToPageRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1333,7 @@ func (x *LeadToPageRequest) String() string {
 func (*LeadToPageRequest) ProtoMessage() {}
 
 func (x *LeadToPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1346,7 @@ func (x *LeadToPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadToPageRequest.ProtoReflect.Descriptor instead.
 func (*LeadToPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LeadToPageRequest) GetUserId() string {
@@ -1283,7 +1371,7 @@ type LeadToPageResponse struct {
 
 func (x *LeadToPageResponse) Reset() {
 	*x = LeadToPageResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1383,7 @@ func (x *LeadToPageResponse) String() string {
 func (*LeadToPageResponse) ProtoMessage() {}
 
 func (x *LeadToPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1396,7 @@ func (x *LeadToPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadToPageResponse.ProtoReflect.Descriptor instead.
 func (*LeadToPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{27}
 }
 
 type ShutPageRequest struct {
@@ -1321,7 +1409,7 @@ type ShutPageRequest struct {
 
 func (x *ShutPageRequest) Reset() {
 	*x = ShutPageRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1421,7 @@ func (x *ShutPageRequest) String() string {
 func (*ShutPageRequest) ProtoMessage() {}
 
 func (x *ShutPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1434,7 @@ func (x *ShutPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutPageRequest.ProtoReflect.Descriptor instead.
 func (*ShutPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ShutPageRequest) GetOwner() string {
@@ -1371,7 +1459,7 @@ type ShutPageResponse struct {
 
 func (x *ShutPageResponse) Reset() {
 	*x = ShutPageResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1471,7 @@ func (x *ShutPageResponse) String() string {
 func (*ShutPageResponse) ProtoMessage() {}
 
 func (x *ShutPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1484,7 @@ func (x *ShutPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutPageResponse.ProtoReflect.Descriptor instead.
 func (*ShutPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{29}
 }
 
 type CountFollowersRequest struct {
@@ -1407,7 +1495,7 @@ type CountFollowersRequest struct {
 
 func (x *CountFollowersRequest) Reset() {
 	*x = CountFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1507,7 @@ func (x *CountFollowersRequest) String() string {
 func (*CountFollowersRequest) ProtoMessage() {}
 
 func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1520,7 @@ func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersRequest.ProtoReflect.Descriptor instead.
 func (*CountFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{30}
 }
 
 type CountFollowersResponse struct {
@@ -1443,7 +1531,7 @@ type CountFollowersResponse struct {
 
 func (x *CountFollowersResponse) Reset() {
 	*x = CountFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1543,7 @@ func (x *CountFollowersResponse) String() string {
 func (*CountFollowersResponse) ProtoMessage() {}
 
 func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1556,7 @@ func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersResponse.ProtoReflect.Descriptor instead.
 func (*CountFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
 }
 
 type FollowersCountedRequest struct {
@@ -1481,7 +1569,7 @@ type FollowersCountedRequest struct {
 
 func (x *FollowersCountedRequest) Reset() {
 	*x = FollowersCountedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1581,7 @@ func (x *FollowersCountedRequest) String() string {
 func (*FollowersCountedRequest) ProtoMessage() {}
 
 func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1594,7 @@ func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedRequest.ProtoReflect.Descriptor instead.
 func (*FollowersCountedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FollowersCountedRequest) GetFollowers() uint32 {
@@ -1531,7 +1619,7 @@ type FollowersCountedResponse struct {
 
 func (x *FollowersCountedResponse) Reset() {
 	*x = FollowersCountedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1631,7 @@ func (x *FollowersCountedResponse) String() string {
 func (*FollowersCountedResponse) ProtoMessage() {}
 
 func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1644,7 @@ func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedResponse.ProtoReflect.Descriptor instead.
 func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
 }
 
 // PageOpened is the first event of a page.
@@ -1569,7 +1657,7 @@ type PageOpened struct {
 
 func (x *PageOpened) Reset() {
 	*x = PageOpened{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1669,7 @@ func (x *PageOpened) String() string {
 func (*PageOpened) ProtoMessage() {}
 
 func (x *PageOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1682,7 @@ func (x *PageOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageOpened.ProtoReflect.Descriptor instead.
 func (*PageOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PageOpened) GetUserId() string {
@@ -1616,7 +1704,7 @@ type FollowersChanged struct {
 
 func (x *FollowersChanged) Reset() {
 	*x = FollowersChanged{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1716,7 @@ func (x *FollowersChanged) String() string {
 func (*FollowersChanged) ProtoMessage() {}
 
 func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1729,7 @@ func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersChanged.ProtoReflect.Descriptor instead.
 func (*FollowersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FollowersChanged) GetFollowers() uint32 {
@@ -1669,7 +1757,7 @@ type AskingFollower struct {
 
 func (x *AskingFollower) Reset() {
 	*x = AskingFollower{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1769,7 @@ func (x *AskingFollower) String() string {
 func (*AskingFollower) ProtoMessage() {}
 
 func (x *AskingFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1782,7 @@ func (x *AskingFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskingFollower.ProtoReflect.Descriptor instead.
 func (*AskingFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AskingFollower) GetUserId() string {
@@ -1723,7 +1811,7 @@ type PageDoor struct {
 
 func (x *PageDoor) Reset() {
 	*x = PageDoor{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +1823,7 @@ func (x *PageDoor) String() string {
 func (*PageDoor) ProtoMessage() {}
 
 func (x *PageDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +1836,7 @@ func (x *PageDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageDoor.ProtoReflect.Descriptor instead.
 func (*PageDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PageDoor) GetAsked() bool {
@@ -1782,7 +1870,7 @@ type PageShuts struct {
 
 func (x *PageShuts) Reset() {
 	*x = PageShuts{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1794,7 +1882,7 @@ func (x *PageShuts) String() string {
 func (*PageShuts) ProtoMessage() {}
 
 func (x *PageShuts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1807,7 +1895,7 @@ func (x *PageShuts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageShuts.ProtoReflect.Descriptor instead.
 func (*PageShuts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PageShuts) GetCount() uint32 {
@@ -1827,7 +1915,7 @@ type Followed struct {
 
 func (x *Followed) Reset() {
 	*x = Followed{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +1927,7 @@ func (x *Followed) String() string {
 func (*Followed) ProtoMessage() {}
 
 func (x *Followed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +1940,7 @@ func (x *Followed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Followed.ProtoReflect.Descriptor instead.
 func (*Followed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Followed) GetUserId() string {
@@ -1874,7 +1962,7 @@ type Follows struct {
 
 func (x *Follows) Reset() {
 	*x = Follows{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +1974,7 @@ func (x *Follows) String() string {
 func (*Follows) ProtoMessage() {}
 
 func (x *Follows) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +1987,7 @@ func (x *Follows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follows.ProtoReflect.Descriptor instead.
 func (*Follows) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Follows) GetFollowers() uint32 {
@@ -1995,7 +2083,11 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\afollows\x18\x01 \x01(\bR\afollows\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x12\n" +
 	"\x04sees\x18\x03 \x01(\bR\x04sees\x12\x16\n" +
-	"\x06avoids\x18\x04 \x01(\bR\x06avoids\"(\n" +
+	"\x06avoids\x18\x04 \x01(\bR\x06avoids\".\n" +
+	"\x13ShowsFollowsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"(\n" +
+	"\x14ShowsFollowsResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"(\n" +
 	"\rAvoidsRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\"\n" +
 	"\x0eAvoidsResponse\x12\x10\n" +
@@ -2034,8 +2126,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\aFollows\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\xf9\n" +
-	"\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\xd7\v\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
@@ -2050,7 +2141,8 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\tFollowers\x12\x1d.kith.v1.ListFollowersRequest\x1a\x1e.kith.v1.ListFollowersResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12]\n" +
 	"\bFollowed\x12\x1c.kith.v1.ListFollowedRequest\x1a\x1d.kith.v1.ListFollowedResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12_\n" +
 	"\bApproach\x12\x1c.kith.v1.ApproachPageRequest\x1a\x1d.kith.v1.ApproachPageResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
-	"\x06Avoids\x12\x16.kith.v1.AvoidsRequest\x1a\x17.kith.v1.AvoidsResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\x06Avoids\x12\x16.kith.v1.AvoidsRequest\x1a\x17.kith.v1.AvoidsResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\x05Shows\x12\x1c.kith.v1.ShowsFollowsRequest\x1a\x1d.kith.v1.ShowsFollowsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x04Lead\x12\x1a.kith.v1.LeadToPageRequest\x1a\x1b.kith.v1.LeadToPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
 	"\x04Shut\x12\x18.kith.v1.ShutPageRequest\x1a\x19.kith.v1.ShutPageResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12T\n" +
@@ -2071,7 +2163,7 @@ func file_actors_feature_pages_pages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_pages_pages_proto_rawDescData
 }
 
-var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*OpenPageRequest)(nil),            // 0: kith.v1.OpenPageRequest
 	(*OpenPageResponse)(nil),           // 1: kith.v1.OpenPageResponse
@@ -2095,26 +2187,28 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*ListFollowedResponse)(nil),       // 19: kith.v1.ListFollowedResponse
 	(*ApproachPageRequest)(nil),        // 20: kith.v1.ApproachPageRequest
 	(*ApproachPageResponse)(nil),       // 21: kith.v1.ApproachPageResponse
-	(*AvoidsRequest)(nil),              // 22: kith.v1.AvoidsRequest
-	(*AvoidsResponse)(nil),             // 23: kith.v1.AvoidsResponse
-	(*LeadToPageRequest)(nil),          // 24: kith.v1.LeadToPageRequest
-	(*LeadToPageResponse)(nil),         // 25: kith.v1.LeadToPageResponse
-	(*ShutPageRequest)(nil),            // 26: kith.v1.ShutPageRequest
-	(*ShutPageResponse)(nil),           // 27: kith.v1.ShutPageResponse
-	(*CountFollowersRequest)(nil),      // 28: kith.v1.CountFollowersRequest
-	(*CountFollowersResponse)(nil),     // 29: kith.v1.CountFollowersResponse
-	(*FollowersCountedRequest)(nil),    // 30: kith.v1.FollowersCountedRequest
-	(*FollowersCountedResponse)(nil),   // 31: kith.v1.FollowersCountedResponse
-	(*PageOpened)(nil),                 // 32: kith.v1.PageOpened
-	(*FollowersChanged)(nil),           // 33: kith.v1.FollowersChanged
-	(*AskingFollower)(nil),             // 34: kith.v1.AskingFollower
-	(*PageDoor)(nil),                   // 35: kith.v1.PageDoor
-	(*PageShuts)(nil),                  // 36: kith.v1.PageShuts
-	(*Followed)(nil),                   // 37: kith.v1.Followed
-	(*Follows)(nil),                    // 38: kith.v1.Follows
+	(*ShowsFollowsRequest)(nil),        // 22: kith.v1.ShowsFollowsRequest
+	(*ShowsFollowsResponse)(nil),       // 23: kith.v1.ShowsFollowsResponse
+	(*AvoidsRequest)(nil),              // 24: kith.v1.AvoidsRequest
+	(*AvoidsResponse)(nil),             // 25: kith.v1.AvoidsResponse
+	(*LeadToPageRequest)(nil),          // 26: kith.v1.LeadToPageRequest
+	(*LeadToPageResponse)(nil),         // 27: kith.v1.LeadToPageResponse
+	(*ShutPageRequest)(nil),            // 28: kith.v1.ShutPageRequest
+	(*ShutPageResponse)(nil),           // 29: kith.v1.ShutPageResponse
+	(*CountFollowersRequest)(nil),      // 30: kith.v1.CountFollowersRequest
+	(*CountFollowersResponse)(nil),     // 31: kith.v1.CountFollowersResponse
+	(*FollowersCountedRequest)(nil),    // 32: kith.v1.FollowersCountedRequest
+	(*FollowersCountedResponse)(nil),   // 33: kith.v1.FollowersCountedResponse
+	(*PageOpened)(nil),                 // 34: kith.v1.PageOpened
+	(*FollowersChanged)(nil),           // 35: kith.v1.FollowersChanged
+	(*AskingFollower)(nil),             // 36: kith.v1.AskingFollower
+	(*PageDoor)(nil),                   // 37: kith.v1.PageDoor
+	(*PageShuts)(nil),                  // 38: kith.v1.PageShuts
+	(*Followed)(nil),                   // 39: kith.v1.Followed
+	(*Follows)(nil),                    // 40: kith.v1.Follows
 }
 var file_actors_feature_pages_pages_proto_depIdxs = []int32{
-	34, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
+	36, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
 	4,  // 3: kith.v1.Pages.Follow:input_type -> kith.v1.FollowRequest
@@ -2126,29 +2220,31 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	16, // 9: kith.v1.Pages.Followers:input_type -> kith.v1.ListFollowersRequest
 	18, // 10: kith.v1.Pages.Followed:input_type -> kith.v1.ListFollowedRequest
 	20, // 11: kith.v1.Pages.Approach:input_type -> kith.v1.ApproachPageRequest
-	22, // 12: kith.v1.Pages.Avoids:input_type -> kith.v1.AvoidsRequest
-	24, // 13: kith.v1.Pages.Lead:input_type -> kith.v1.LeadToPageRequest
-	26, // 14: kith.v1.Pages.Shut:input_type -> kith.v1.ShutPageRequest
-	28, // 15: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
-	30, // 16: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
-	1,  // 17: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
-	3,  // 18: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
-	5,  // 19: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
-	7,  // 20: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
-	9,  // 21: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
-	11, // 22: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
-	13, // 23: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
-	15, // 24: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
-	17, // 25: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
-	19, // 26: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
-	21, // 27: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
-	23, // 28: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
-	25, // 29: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
-	27, // 30: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
-	29, // 31: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
-	31, // 32: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
-	17, // [17:33] is the sub-list for method output_type
-	1,  // [1:17] is the sub-list for method input_type
+	24, // 12: kith.v1.Pages.Avoids:input_type -> kith.v1.AvoidsRequest
+	22, // 13: kith.v1.Pages.Shows:input_type -> kith.v1.ShowsFollowsRequest
+	26, // 14: kith.v1.Pages.Lead:input_type -> kith.v1.LeadToPageRequest
+	28, // 15: kith.v1.Pages.Shut:input_type -> kith.v1.ShutPageRequest
+	30, // 16: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
+	32, // 17: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
+	1,  // 18: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
+	3,  // 19: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
+	5,  // 20: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
+	7,  // 21: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
+	9,  // 22: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
+	11, // 23: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
+	13, // 24: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
+	15, // 25: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
+	17, // 26: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
+	19, // 27: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
+	21, // 28: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
+	25, // 29: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
+	23, // 30: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
+	27, // 31: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
+	29, // 32: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
+	31, // 33: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
+	33, // 34: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
+	18, // [18:35] is the sub-list for method output_type
+	1,  // [1:18] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name
 	1,  // [1:1] is the sub-list for extension extendee
 	0,  // [0:1] is the sub-list for field type_name
@@ -2166,7 +2262,7 @@ func file_actors_feature_pages_pages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

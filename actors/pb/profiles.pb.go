@@ -32,7 +32,10 @@ type ChangeProfileRequest struct {
 	Avatar *string `protobuf:"bytes,5,opt,name=avatar,proto3,oneof" json:"avatar,omitempty"`
 	// In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the
 	// reader.
-	Gender        *string `protobuf:"bytes,6,opt,name=gender,proto3,oneof" json:"gender,omitempty"`
+	Gender *string `protobuf:"bytes,6,opt,name=gender,proto3,oneof" json:"gender,omitempty"`
+	// The number with which the caller signs in, to show it (SEE_NUMBER). Without this, the server has only
+	// a hash of it. It is removed when the number is not theirs any more.
+	PhoneNumber   *string `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -105,6 +108,13 @@ func (x *ChangeProfileRequest) GetAvatar() string {
 func (x *ChangeProfileRequest) GetGender() string {
 	if x != nil && x.Gender != nil {
 		return *x.Gender
+	}
+	return ""
+}
+
+func (x *ChangeProfileRequest) GetPhoneNumber() string {
+	if x != nil && x.PhoneNumber != nil {
+		return *x.PhoneNumber
 	}
 	return ""
 }
@@ -704,6 +714,7 @@ type Profile struct {
 	Avatar        string                 `protobuf:"bytes,4,opt,name=avatar,proto3" json:"avatar,omitempty"`
 	Username      string                 `protobuf:"bytes,5,opt,name=username,proto3" json:"username,omitempty"`
 	Gender        string                 `protobuf:"bytes,6,opt,name=gender,proto3" json:"gender,omitempty"`
+	PhoneNumber   string                 `protobuf:"bytes,9,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -780,6 +791,13 @@ func (x *Profile) GetGender() string {
 	return ""
 }
 
+func (x *Profile) GetPhoneNumber() string {
+	if x != nil {
+		return x.PhoneNumber
+	}
+	return ""
+}
+
 // A NameOwner is the user who has a username.
 type NameOwner struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -845,7 +863,7 @@ var File_actors_feature_profiles_profiles_proto protoreflect.FileDescriptor
 
 const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x87\x02\n" +
+	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc0\x02\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -854,13 +872,15 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tH\x01R\blastName\x88\x01\x01\x12\x15\n" +
 	"\x03bio\x18\x04 \x01(\tH\x02R\x03bio\x88\x01\x01\x12\x1b\n" +
 	"\x06avatar\x18\x05 \x01(\tH\x03R\x06avatar\x88\x01\x01\x12\x1b\n" +
-	"\x06gender\x18\x06 \x01(\tH\x04R\x06gender\x88\x01\x01B\r\n" +
+	"\x06gender\x18\x06 \x01(\tH\x04R\x06gender\x88\x01\x01\x12&\n" +
+	"\fphone_number\x18\a \x01(\tH\x05R\vphoneNumber\x88\x01\x01B\r\n" +
 	"\v_first_nameB\f\n" +
 	"\n" +
 	"_last_nameB\x06\n" +
 	"\x04_bioB\t\n" +
 	"\a_avatarB\t\n" +
-	"\a_gender\"\x17\n" +
+	"\a_genderB\x0f\n" +
+	"\r_phone_number\"\x17\n" +
 	"\x15ChangeProfileResponse\"M\n" +
 	"\x10ClaimNameRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x1d\n" +
@@ -886,7 +906,7 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x1a\n" +
 	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x11\n" +
 	"\x0fUnnamedResponse\"\x1d\n" +
-	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xdb\x01\n" +
+	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xfe\x01\n" +
 	"\aProfile\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
@@ -894,7 +914,8 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x03bio\x18\x03 \x01(\tR\x03bio\x12\x16\n" +
 	"\x06avatar\x18\x04 \x01(\tR\x06avatar\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x16\n" +
-	"\x06gender\x18\x06 \x01(\tR\x06gender:6\x9a\xb5\x182\b\x80\x01\x1a\x1eto show others who the user is*\aprofile0\x01@\x01X\x01\"\x92\x01\n" +
+	"\x06gender\x18\x06 \x01(\tR\x06gender\x12!\n" +
+	"\fphone_number\x18\t \x01(\tR\vphoneNumber:6\x9a\xb5\x182\b\x80\x01\x1a\x1eto show others who the user is*\aprofile0\x01@\x01X\x01\"\x92\x01\n" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +

@@ -45,6 +45,10 @@ func (m *ChangeProfileRequest) CloneVT() *ChangeProfileRequest {
 		tmpVal := *rhs
 		r.Gender = &tmpVal
 	}
+	if rhs := m.PhoneNumber; rhs != nil {
+		tmpVal := *rhs
+		r.PhoneNumber = &tmpVal
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -301,6 +305,7 @@ func (m *Profile) CloneVT() *Profile {
 	r.Avatar = m.Avatar
 	r.Username = m.Username
 	r.Gender = m.Gender
+	r.PhoneNumber = m.PhoneNumber
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -360,6 +365,13 @@ func (m *ChangeProfileRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.PhoneNumber != nil {
+		i -= len(*m.PhoneNumber)
+		copy(dAtA[i:], *m.PhoneNumber)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(*m.PhoneNumber)))
+		i--
+		dAtA[i] = 0x3a
 	}
 	if m.Gender != nil {
 		i -= len(*m.Gender)
@@ -971,6 +983,13 @@ func (m *Profile) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.PhoneNumber) > 0 {
+		i -= len(m.PhoneNumber)
+		copy(dAtA[i:], m.PhoneNumber)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.PhoneNumber)))
+		i--
+		dAtA[i] = 0x4a
+	}
 	if len(m.Gender) > 0 {
 		i -= len(m.Gender)
 		copy(dAtA[i:], m.Gender)
@@ -1094,6 +1113,10 @@ func (m *ChangeProfileRequest) SizeVT() (n int) {
 	}
 	if m.Gender != nil {
 		l = len(*m.Gender)
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.PhoneNumber != nil {
+		l = len(*m.PhoneNumber)
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
@@ -1306,6 +1329,10 @@ func (m *Profile) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	l = len(m.Gender)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.PhoneNumber)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
@@ -1558,6 +1585,39 @@ func (m *ChangeProfileRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			s := string(dAtA[iNdEx:postIndex])
 			m.Gender = &s
+			iNdEx = postIndex
+		case 7:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PhoneNumber", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			s := string(dAtA[iNdEx:postIndex])
+			m.PhoneNumber = &s
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
@@ -2823,6 +2883,38 @@ func (m *Profile) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Gender = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PhoneNumber", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.PhoneNumber = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -169,6 +169,86 @@ func (*TypeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{1}
 }
 
+type ShunnedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShunnedRequest) Reset() {
+	*x = ShunnedRequest{}
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShunnedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShunnedRequest) ProtoMessage() {}
+
+func (x *ShunnedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShunnedRequest.ProtoReflect.Descriptor instead.
+func (*ShunnedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{2}
+}
+
+type ShunnedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []uint64               `protobuf:"varint,1,rep,packed,name=users,proto3" json:"users,omitempty"` // User numbers, sorted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShunnedResponse) Reset() {
+	*x = ShunnedResponse{}
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShunnedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShunnedResponse) ProtoMessage() {}
+
+func (x *ShunnedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShunnedResponse.ProtoReflect.Descriptor instead.
+func (*ShunnedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ShunnedResponse) GetUsers() []uint64 {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
 // Typed contains the activity of its author. It is valid for six seconds, or until the
 // author's next Typed event or message.
 type Typed struct {
@@ -180,7 +260,7 @@ type Typed struct {
 
 func (x *Typed) Reset() {
 	*x = Typed{}
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -192,7 +272,7 @@ func (x *Typed) String() string {
 func (*Typed) ProtoMessage() {}
 
 func (x *Typed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
+	mi := &file_actors_feature_typing_typing_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -205,7 +285,7 @@ func (x *Typed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typed.ProtoReflect.Descriptor instead.
 func (*Typed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Typed) GetActivity() Activity {
@@ -225,16 +305,20 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12-\n" +
 	"\bactivity\x18\x03 \x01(\x0e2\x11.kith.v1.ActivityR\bactivity\"\x0e\n" +
-	"\fTypeResponse\"C\n" +
+	"\fTypeResponse\"\x10\n" +
+	"\x0eShunnedRequest\"'\n" +
+	"\x0fShunnedResponse\x12\x14\n" +
+	"\x05users\x18\x01 \x03(\x04R\x05users\"C\n" +
 	"\x05Typed\x12-\n" +
 	"\bactivity\x18\x01 \x01(\x0e2\x11.kith.v1.ActivityR\bactivity:\v\x92\xb5\x18\a\b\xa0\x01\x10\x03\x18\x01*R\n" +
 	"\bActivity\x12\x18\n" +
 	"\x14ACTIVITY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tRECORDING\x10\x01\x12\r\n" +
 	"\tUPLOADING\x10\x02\x12\x0e\n" +
-	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012]\n" +
+	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xaa\x01\n" +
 	"\x06Typing\x12S\n" +
-	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\x12K\n" +
+	"\aShunned\x12\x17.kith.v1.ShunnedRequest\x1a\x18.kith.v1.ShunnedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_typing_typing_proto_rawDescOnce sync.Once
@@ -249,20 +333,24 @@ func file_actors_feature_typing_typing_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_typing_typing_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_feature_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_actors_feature_typing_typing_proto_goTypes = []any{
-	(Activity)(0),        // 0: kith.v1.Activity
-	(*TypeRequest)(nil),  // 1: kith.v1.TypeRequest
-	(*TypeResponse)(nil), // 2: kith.v1.TypeResponse
-	(*Typed)(nil),        // 3: kith.v1.Typed
+	(Activity)(0),           // 0: kith.v1.Activity
+	(*TypeRequest)(nil),     // 1: kith.v1.TypeRequest
+	(*TypeResponse)(nil),    // 2: kith.v1.TypeResponse
+	(*ShunnedRequest)(nil),  // 3: kith.v1.ShunnedRequest
+	(*ShunnedResponse)(nil), // 4: kith.v1.ShunnedResponse
+	(*Typed)(nil),           // 5: kith.v1.Typed
 }
 var file_actors_feature_typing_typing_proto_depIdxs = []int32{
 	0, // 0: kith.v1.TypeRequest.activity:type_name -> kith.v1.Activity
 	0, // 1: kith.v1.Typed.activity:type_name -> kith.v1.Activity
 	1, // 2: kith.v1.Typing.Type:input_type -> kith.v1.TypeRequest
-	2, // 3: kith.v1.Typing.Type:output_type -> kith.v1.TypeResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
+	3, // 3: kith.v1.Typing.Shunned:input_type -> kith.v1.ShunnedRequest
+	2, // 4: kith.v1.Typing.Type:output_type -> kith.v1.TypeResponse
+	4, // 5: kith.v1.Typing.Shunned:output_type -> kith.v1.ShunnedResponse
+	4, // [4:6] is the sub-list for method output_type
+	2, // [2:4] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
 	2, // [2:2] is the sub-list for extension extendee
 	0, // [0:2] is the sub-list for field type_name
@@ -280,7 +368,7 @@ func file_actors_feature_typing_typing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_typing_typing_proto_rawDesc), len(file_actors_feature_typing_typing_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -8,7 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// canary is a text that only one person writes. Nothing may contain it after they were erased.
+// canary is a text that only one person writes, and by which others have saved them.
+// Nothing may contain it after they were erased.
 const canary = "a canary"
 
 // erase ends a simulation: people are erased while everybody, also they themselves, goes on writing,
@@ -82,6 +83,8 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
 	for _, other := range people {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
+		them := entity.Caller{Tenant: who.Tenant, User: other, Number: entity.UserNumber(who.Tenant, other), Device: who.Device}
+		d.submit(them, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: canary})
 		d.submit(who, "Friends.Ask", &pb.AskFriendRequest{UserId: other, Text: canary})
 		d.submit(who, "Directs.Open", &pb.OpenDirectRequest{UserId: other})
 	}

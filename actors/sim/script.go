@@ -189,6 +189,9 @@ func (s *Server) Advance(by time.Duration) error {
 	return s.fire()
 }
 
+// Outside makes a server outside give this reply to a method from now on.
+func (s *Server) Outside(method string, reply proto.Message) { s.outside[s.reg.ByName(method)] = reply }
+
 // fire runs the timers that are due, in the order of their times. It does not print the
 // kernel's own sweeps.
 func (s *Server) fire() error {

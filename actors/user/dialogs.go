@@ -17,18 +17,10 @@ func follows(v *entity.View, yield func(entity.Follow) bool) {
 	}
 }
 
-// HasLeft reports whether the user has left a conversation after a seq. A conversation can
-// say that the user was a member at that seq; only the user's own rows know whether they
-// have left since.
-func HasLeft(v entity.Viewer, conversationID, seq uint64) bool {
-	d, _ := Dialogs.Get(v, pb.DialogKey{Conversation: conversationID})
-	return d.GetLeft() && d.GetSeq() > seq
-}
-
-// HasDirect reports whether the user has a direct conversation with somebody that is open on the
-// user's side. Then the other person is acquainted with them.
+// HasDirect reports whether the user has a direct conversation with somebody that the user has opened or
+// answered, and not closed. Then the other person is acquainted with them.
 func HasDirect(v *entity.View, other entity.Caller) bool {
 	account, _ := Accounts.Get(v)
 	d, ok := Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(account.GetUserId(), other.User)})
-	return ok && !d.Left && d.Side == pb.Side_SIDE_UNSPECIFIED && d.Peer == other.User
+	return ok && !d.Left && !d.Silent && d.Side == pb.Side_SIDE_UNSPECIFIED && d.Peer == other.User
 }

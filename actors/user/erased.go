@@ -18,11 +18,17 @@ var Traces = entity.TableBy[pb.TraceKey]()
 // Leads notes that another entity may have rows about the user of this one. Every feature that
 // stores such rows elsewhere must call it, unless another row of the user names that entity.
 func Leads(tx *entity.Tx, to entity.Ref) {
-	key := pb.TraceKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
-	if !Traces.Has(tx, key) {
+	if key := traceKey(to); !Traces.Has(tx, key) {
 		Traces.Put(tx, key, &pb.Trace{})
 	}
 }
+
+func traceKey(to entity.Ref) pb.TraceKey {
+	return pb.TraceKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
+}
+
+// Erased is in a dialog instead of the user id of somebody who was erased. Nobody can have this id.
+const Erased = "(deleted)"
 
 // LeadsToPair is Leads to the entity of the pair that the user and somebody else are.
 func LeadsToPair(tx *entity.Tx, me, other string) {

@@ -47,8 +47,8 @@ type Decision struct {
 //
 // It reads three to seven rows, see BenchmarkMay.
 func May(v entity.Viewer, other Other, act pb.Act) Decision {
-	rule, _ := Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
-	audience := audienceOf(v, act, rule)
+	rule := ruleFor(v, act)
+	audience, reason := audienceOf(v, act, rule)
 	if other.Ref() == v.Self() {
 		return Decision{true, pb.Reason_SELF, audience, 0}
 	}
@@ -61,14 +61,27 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 			return Decision{e.Allowed, pb.Reason_EXCEPTION, audience, 0}
 		}
 	}
-	return Decision{belongs(v, other, audience), pb.Reason_RULE, audience, 0}
+	if likePicture(act, rule) {
+		return May(v, other, pb.Act_SEE_PROFILE)
+	}
+	return Decision{belongs(v, other, audience), reason, audience, 0}
+}
+
+// likePicture reports whether the rule for the picture decides about an act.
+func likePicture(act pb.Act, rule *pb.PrivacyRule) bool {
+	return act == pb.Act_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
+}
+
+func ruleFor(v entity.Viewer, act pb.Act) *pb.PrivacyRule {
+	rule, _ := Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
+	return rule
 }
 
 // Suppose is May for anybody who belongs to an audience but to no smaller one, and for whom
 // there is no exception.
 func Suppose(v entity.Viewer, who pb.Audience, act pb.Act) Decision {
-	audience := AudienceOf(v, act)
-	return Decision{audience <= who && audience != pb.Audience_NOBODY, pb.Reason_RULE, audience, 0}
+	audience, reason := audienceOf(v, act, ruleFor(v, act))
+	return Decision{audience <= who && audience != pb.Audience_NOBODY, reason, audience, 0}
 }
 
 // HasBlocked reports whether the user has blocked somebody.
@@ -85,19 +98,22 @@ func blocked(v entity.Viewer, other entity.Caller) *pb.BlockedPerson {
 // AudienceOf returns the audience that the user has chosen for an act, or the default. Strangers
 // are never in that of somebody who is younger than 16, and not in the default of other minors.
 func AudienceOf(v entity.Viewer, act pb.Act) pb.Audience {
-	rule, _ := Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
-	return audienceOf(v, act, rule)
+	audience, _ := audienceOf(v, act, ruleFor(v, act))
+	return audience
 }
 
-func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) pb.Audience {
+func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience, pb.Reason) {
+	if likePicture(act, rule) {
+		act, rule = pb.Act_SEE_PROFILE, ruleFor(v, pb.Act_SEE_PROFILE)
+	}
 	audience, chosen := rule.GetAudience(), rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
 	if !chosen {
 		audience = defaultAudience(v.Policy(), act)
 	}
 	if audience < pb.Audience_CONTACTS && Minor(v) && (!chosen || Under16(v)) {
-		return pb.Audience_CONTACTS
+		return pb.Audience_CONTACTS, pb.Reason_MINOR
 	}
-	return audience
+	return audience, pb.Reason_RULE
 }
 
 func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
@@ -108,7 +124,7 @@ func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
 		if !strangersAsk.Of(p) {
 			return pb.Audience_EVERYBODY
 		}
-	case pb.Act_SEE_GENDER:
+	case pb.Act_SEE_GENDER, pb.Act_SEE_NUMBER:
 		return pb.Audience_CONTACTS
 	case pb.Act_FIND_BY_NUMBER:
 		if foundByNumber.Of(p) {

@@ -22,7 +22,7 @@ func Claim(tx *entity.Tx, subject string) error {
 	switch {
 	case ok && account.UserId == subject:
 		return nil
-	case ok:
+	case ok, subject == Erased:
 		return taken(subject)
 	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
 		return entity.Errorf(entity.Denied, "there is no user %s", subject)

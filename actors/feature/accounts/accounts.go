@@ -49,6 +49,7 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(forget),
 	entity.Command(forgetMessages),
 	entity.Command(forgetOwner),
+	entity.Command(favour),
 	entity.Command(forgetRelative),
 }}
 
@@ -60,7 +61,7 @@ var (
 		Check: atOnce})
 	idKept = entity.NewSpan("account_id_kept", 30*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
-			"Whoever gets the id afterwards is still among the contacts and chats of others, so raise it if your app may use an id again."})
+			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
 
 func atOnce(p *entity.Policy, delay time.Duration) error {

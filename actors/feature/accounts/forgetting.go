@@ -4,6 +4,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 const (
@@ -73,7 +74,13 @@ func forgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) (*pb.ForgetOwnerResp
 	return &pb.ForgetOwnerResponse{}, nil
 }
 
-// forgetRelative leaves everything to the hooks of other features.
-func forgetRelative(*entity.Tx, *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
+func favour(tx *entity.Tx, req *pb.FavourRequest) (*pb.FavourResponse, error) {
+	user.EditTie(tx, req.By, func(tie *pb.Trace) { tie.Favoured = !req.Ended })
+	return &pb.FavourResponse{}, nil
+}
+
+// forgetRelative runs after the hooks of other features have deleted their rows.
+func forgetRelative(tx *entity.Tx, req *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
+	user.EditTie(tx, req.User, (*pb.Trace).Reset)
 	return &pb.ForgetRelativeResponse{}, nil
 }

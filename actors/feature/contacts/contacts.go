@@ -2,7 +2,7 @@
 // find those whose phone numbers they have.
 //
 // importing.go has the address book of a user. It looks from the user's side for those who are not
-// here yet, so nothing about the address book is stored anywhere else, and it can be deleted at
+// here yet, so nothing about them is stored anywhere else, and the book can be deleted at
 // once. numbers.go says who has a phone number, and who may know it.
 package contacts
 
@@ -17,16 +17,19 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(save),
 	entity.Command(remove),
 	entity.Query(list),
+	entity.Before(contactErased),
 	entity.Verify(pb.Kind_USER, check),
 
 	entity.Command(importAll),
 	entity.Command(look),
+	entity.Command(miss),
 	entity.Command(forget),
 	entity.After(withdrawn),
 	entity.Command(clear),
 
 	entity.Before(connected),
 	entity.After(renumbered),
+	entity.Before(shows),
 	entity.Command(hold),
 	entity.Command(lose),
 	entity.After(erased),
@@ -68,6 +71,7 @@ func save(tx *entity.Tx, req *pb.SaveContactRequest) (*pb.SaveContactResponse, e
 	user.Contacts.Put(tx, key, &pb.SavedContact{
 		UserId: req.UserId, FirstName: req.FirstName, LastName: req.LastName, At: tx.Now().UnixMilli(),
 	})
+	user.Retie(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
 	return &pb.SaveContactResponse{}, nil
 }
@@ -92,8 +96,23 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 		return &pb.RemoveContactResponse{}, nil
 	}
 	user.Contacts.Delete(tx, key)
+	user.Retie(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
 	return &pb.RemoveContactResponse{}, count(tx, -1)
+}
+
+// contactErased removes somebody who was erased.
+func contactErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+	key := pb.SavedContactKey{User: req.User}
+	if !user.Contacts.Has(tx, key) {
+		return nil
+	}
+	user.Contacts.Delete(tx, key)
+	tx.Emit(&pb.ContactChanged{})
+	if book, _ := books.Get(tx); book.GetImported() > 0 {
+		tx.Continue(&pb.MissContactRequest{User: req.User})
+	}
+	return count(tx, -1)
 }
 
 // count changes the number of contacts. It returns an error if there would be too many.

@@ -32,6 +32,8 @@ const (
 	// allows both.
 	pageRows    = 400
 	pageNumbers = 100
+	// pageCleared is the number of contacts that a Step deletes. Each takes a tell and up to 30 rows.
+	pageCleared = 50
 )
 
 var imported = entity.TableBy[pb.ImportedContactKey]()
@@ -168,7 +170,22 @@ func discover(tx *entity.Tx, number, id string) bool {
 	user.Contacts.Put(tx, contact, &pb.SavedContact{
 		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true,
 	})
+	user.Retie(tx, contact.User)
 	return true
+}
+
+func miss(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
+	rows := 0
+	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
+		if row.UserId != "" && user.PersonOf(tx, row.UserId).Number == req.User {
+			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName})
+		}
+		if rows++; rows == pageRows {
+			tx.Continue(&pb.MissContactRequest{User: req.User, After: key.Number})
+			break
+		}
+	}
+	return &pb.MissContactResponse{}, nil
 }
 
 // rename gives the name in the address book to somebody who was found, unless the user has given
@@ -222,13 +239,14 @@ func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsRespon
 		if contact.Imported {
 			gone = append(gone, key)
 		}
-		if rows++; rows == pageRows {
+		if rows++; rows == pageRows || len(gone) == pageCleared {
 			last = key.User
 			break
 		}
 	}
 	for _, key := range gone {
 		user.Contacts.Delete(tx, key)
+		user.Retie(tx, key.User)
 	}
 	if err := count(tx, -len(gone)); err != nil {
 		return nil, err

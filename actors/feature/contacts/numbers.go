@@ -58,10 +58,32 @@ func prove(tx *entity.Tx, number string, issued int64) {
 	if old.GetNumber() != "" {
 		tx.Tell(entity.Name(tx.Self().Tenant, old.Number), &pb.HoldNumberRequest{Number: old.Number, UserId: me})
 	}
-	owns.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
+	replaceOwn(tx, number, issued)
 	if number != "" {
 		tx.Tell(entity.Name(tx.Self().Tenant, number), &pb.HoldNumberRequest{Number: number, UserId: me, IssuedAt: issued})
 	}
+}
+
+// replaceOwn gives the user another number, or none, and takes the old one out of their profile.
+func replaceOwn(tx *entity.Tx, number string, issued int64) {
+	owns.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
+	if p := user.Profiles.Edit(tx); p.PhoneNumber != "" {
+		p.PhoneNumber = ""
+		user.Profiles.Put(tx, p)
+		tx.Emit(&pb.ProfileChanged{})
+	}
+}
+
+// shows keeps people from showing a number that is not theirs.
+func shows(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
+	if req.GetPhoneNumber() == "" {
+		return nil
+	}
+	own, _ := owns.Get(tx)
+	if digits, ok := entity.ParsePhoneNumber(req.GetPhoneNumber()); !ok || tx.SealedNumber(digits) != own.GetNumber() {
+		return entity.Errorf(entity.Invalid, "you can show only the number with which you sign in; begin it with + and the country")
+	}
+	return nil
 }
 
 // hold runs on the entity of the number. Numbers are given to other people after a while, so it
@@ -102,8 +124,8 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 }
 
 func lose(tx *entity.Tx, req *pb.LoseNumberRequest) (*pb.LoseNumberResponse, error) {
-	if own, _ := owns.Get(tx); own.GetNumber() == req.Number && own.GetIssuedAt() == req.IssuedAt {
-		owns.Put(tx, &pb.OwnNumber{IssuedAt: own.IssuedAt}) // The same token must not claim it again.
+	if old, _ := owns.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
+		replaceOwn(tx, "", old.IssuedAt) // The same token must not claim it again.
 	}
 	return &pb.LoseNumberResponse{}, nil
 }

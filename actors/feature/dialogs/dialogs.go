@@ -7,6 +7,7 @@
 package dialogs
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/entity"
@@ -30,6 +31,7 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 	entity.Command(joined),
 	entity.Command(left),
 	entity.Command(turned),
+	entity.Command(deserted),
 	entity.Command(hid),
 	entity.Command(mentioned),
 }}
@@ -106,11 +108,14 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 		row := user.Dialogs.Edit(tx, key)
 		opens := fresh || old.Side == pb.Side_CLOSED && req.Side != pb.Side_CLOSED
 		if fresh {
-			row = &pb.Dialog{Peer: req.Peer, JoinedAt: tx.Now().UnixMilli()}
+			row = &pb.Dialog{JoinedAt: tx.Now().UnixMilli()}
 		}
-		row.Side, row.Turn = req.Side, req.Turn
+		if fresh || req.Side != pb.Side_CLOSED { // A closed side does not hear of somebody new with the same id.
+			row.Peer = cmp.Or(req.Peer, user.Erased)
+		}
+		row.Side, row.Turn, row.Silent = req.Side, req.Turn, req.Silent
 		if opens {
-			row.Came = tx.Emit(&pb.DialogJoined{ConversationId: req.ConversationId, Peer: req.Peer, Side: req.Side})
+			row.Came = tx.Emit(&pb.DialogJoined{ConversationId: req.ConversationId, Peer: row.Peer, Side: req.Side})
 			entries.Put(tx, pb.DialogEntryKey{Conversation: req.ConversationId}, &pb.DialogEntry{})
 		} else {
 			tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
@@ -118,6 +123,18 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 		user.Dialogs.Put(tx, key, row)
 	}
 	return &pb.DialogTurnedResponse{}, nil
+}
+
+func deserted(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedResponse, error) {
+	key := pb.DialogKey{Conversation: req.ConversationId}
+	if row := user.Dialogs.Edit(tx, key); row.Peer != "" {
+		row.Peer = user.Erased
+		user.Dialogs.Put(tx, key, row)
+		if !row.Left {
+			tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
+		}
+	}
+	return &pb.DialogDesertedResponse{}, nil
 }
 
 // hid informs the devices that are connected. The others get the same from Sync, which reads

@@ -24,6 +24,8 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 
+	entity.Query(mayRequest),
+	entity.Before(requested),
 	entity.Command(accept),
 	entity.Command(decline),
 	entity.Command(clear),
@@ -60,6 +62,9 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 		return nil, err
 	}
 	exists := conversation.Info.Has(tx)
+	mine, _ := conversation.Member(tx, me)
+	theirs, _ := conversation.Member(tx, other)
+	meets := mine == nil || theirs == nil // Also if one of them has the id of an erased person.
 	if exists {
 		if err := requirePair(tx, me, other); err != nil {
 			return nil, err
@@ -69,12 +74,28 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if side == pb.Side_CLOSED && !silentRefusals.Of(tx) {
 		return nil, refused()
 	}
+	if meets && said.TooMany {
+		return nil, entity.Errorf(entity.TooLarge, "you have written to many people who do not know you; try again tomorrow")
+	}
 	resp := &pb.OpenDirectResponse{ConversationId: tx.Self().ID, Opened: !exists}
-	if exists {
-		return resp, reopen(tx, me, other, side)
+	switch {
+	case !meets:
+		return resp, reopen(tx, mine, theirs, side)
+	case exists:
+		return resp, meetAnew(tx, me, other, side, said.Asks)
 	}
 	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()})
 	return resp, conversation.Meet(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
+}
+
+// meetAnew treats two people as strangers, although their ids have a conversation.
+func meetAnew(tx *entity.Tx, me, other string, side pb.Side, asks bool) error {
+	mine, _ := conversation.Member(tx, me)
+	if err := takePart(tx, mine); err != nil {
+		return err
+	}
+	theirs, _ := conversation.Member(tx, other)
+	return conversation.Introduce(tx, theirs, side, asks)
 }
 
 // requirePair returns an error if the number of the pair belongs to another conversation.
@@ -115,16 +136,25 @@ func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Sid
 
 // reopen opens the caller's side, and that of the other person if it is closed and their rules
 // allow it by now. What is already open is closed only by a block.
-func reopen(tx *entity.Tx, me, other string, side pb.Side) error {
-	if m, _ := conversation.Member(tx, me); conversation.SideOf(tx, m) != pb.Side_SIDE_UNSPECIFIED {
-		if err := turn(tx, m, pb.Side_SIDE_UNSPECIFIED); err != nil {
+func reopen(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side) error {
+	if conversation.SideOf(tx, mine) != pb.Side_SIDE_UNSPECIFIED || conversation.Of(tx).Silent == mine.Number {
+		if err := takePart(tx, mine); err != nil {
 			return err
 		}
 	}
-	if them, here := conversation.Member(tx, other); !here && side != pb.Side_CLOSED {
-		return turn(tx, them, side)
+	if conversation.SideOf(tx, theirs) == pb.Side_CLOSED && side != pb.Side_CLOSED {
+		return turn(tx, theirs, side)
 	}
 	return nil
+}
+
+// takePart opens the side of the caller, who has shown that they want the conversation.
+func takePart(tx *entity.Tx, me *pb.Member) error {
+	if info := conversation.Info.Edit(tx); info.Silent == me.Number {
+		info.Silent = 0
+		conversation.Info.Put(tx, info)
+	}
+	return turn(tx, me, pb.Side_SIDE_UNSPECIFIED)
 }
 
 // turn opens a side, or asks.
@@ -139,7 +169,7 @@ func turn(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 
 // approach runs on the other person. It asks for a shared conversation only if that can matter.
 func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
-	if user.IsErased(v) {
+	if user.IsErased(v) || req.UserId == user.Erased {
 		return nil, deleted()
 	}
 	if !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
@@ -151,7 +181,13 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 		who.Acquainted = true
 		side, asks = approached(v, who)
 	}
-	return &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}, nil
+	resp := &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}
+	if !asks {
+		return resp, nil
+	}
+	may, err := entity.Ask[*pb.MayRequestResponse](v, &pb.MayRequestRequest{})
+	resp.TooMany = !may.GetYes()
+	return resp, err
 }
 
 // approached returns the user's side for somebody, and whether the user has to accept them first.

@@ -6,10 +6,31 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 var maxRequestMessages = entity.NewCount("max_request_messages", 3, entity.Setting[int]{Unit: "messages", Least: 1, Most: 1000,
 	About: "bounds the messages that somebody can send to a person who has not accepted their request. 3: enough to say who they are and what they want."})
+
+var maxRequests = entity.NewCount("max_requests_per_day", 50, entity.Setting[int]{Unit: "people", Least: 1, Most: 1_000_000,
+	About: "bounds the strangers whom somebody can ask for a direct conversation in a day. 50: more than anybody meets."})
+
+var requestsMade = entity.OneRow[pb.RequestsMade]()
+
+// mayRequest and requested run on the person who asks. An app brings together whom it likes.
+func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse, error) {
+	made, _ := requestsMade.Get(v)
+	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.Ration(maxRequests.Of(v)).UsedUp(v.Now(), made.GetCountsUntil())}, nil
+}
+
+func requested(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+	if req.Asks && tx.Caller().Key() == "" {
+		made := requestsMade.Edit(tx)
+		made.CountsUntil = user.Ration(maxRequests.Of(tx)).Use(tx.Now(), made.CountsUntil)
+		requestsMade.Put(tx, made)
+	}
+	return nil
+}
 
 // require returns the caller's row in a direct conversation, whatever their side is.
 func require(tx *entity.Tx) (*pb.Member, error) {
@@ -30,13 +51,14 @@ func accept(tx *entity.Tx, _ *pb.AcceptDirectRequest) (*pb.AcceptDirectResponse,
 	return &pb.AcceptDirectResponse{}, answer(tx)
 }
 
-// answer opens the side of a caller who was asked. Otherwise it does nothing.
+// answer lets a caller take part who was asked or has been silent. Otherwise it does nothing.
 func answer(tx *entity.Tx) error {
-	if conversation.Of(tx).GetAsked() == 0 {
+	info := conversation.Of(tx)
+	if info.GetAsked() == 0 && info.GetSilent() == 0 {
 		return nil
 	}
-	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.Unanswered(tx, me) {
-		return turn(tx, me, pb.Side_SIDE_UNSPECIFIED)
+	if me, here := conversation.Member(tx, tx.Caller().User); here && (me.Number == info.Asked || me.Number == info.Silent) {
+		return takePart(tx, me)
 	}
 	return nil
 }
@@ -79,7 +101,7 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 // own row, which sending has read before.
 func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 	info := conversation.Of(tx)
-	if info.GetType() != pb.Conversation_DIRECT || info.Asked == 0 && info.Members == 2 {
+	if info.GetType() != pb.Conversation_DIRECT || info.Asked == 0 && info.Silent == 0 && info.Members == 2 {
 		return nil
 	}
 	me, here := conversation.Member(tx, tx.Caller().User)
@@ -94,6 +116,8 @@ func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 		return refused()
 	case info.Asked != 0 && tx.Head().Ordinal > info.AskedOrdinal+uint64(most):
 		return entity.Errorf(entity.Denied, "you can send %d messages until this person accepts your request", most)
+	case info.Silent == me.Number:
+		return takePart(tx, me)
 	}
 	return nil
 }

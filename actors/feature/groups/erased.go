@@ -19,6 +19,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {
 		return nil
 	}
+	reviewInvitations(tx, erased)
 	goesOn := bequeath(tx, erased)
 	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
 		// Posts may have no author, and nobody is left who could revoke them.

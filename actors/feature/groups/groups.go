@@ -31,7 +31,10 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Query(invitations),
 	entity.Command(decline),
 	entity.Command(invitationEnds),
+	entity.Command(void),
 	entity.After(inviterBlocked),
+	entity.After(added),
+	entity.Query(addedBy),
 
 	entity.Query(members),
 	entity.Command(setRole),

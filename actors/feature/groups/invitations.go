@@ -37,6 +37,8 @@ const (
 	maxInviters = 16
 	// maxFromOne bounds the invitations that somebody has from one person, so that others still arrive.
 	maxFromOne = 10
+	// reviewedAtOnce is the number of invitations whose senders one Step looks at.
+	reviewedAtOnce = 50
 )
 
 // sendInvitations runs on the conversation. For somebody who was banned it lifts the ban: the caller has
@@ -90,11 +92,38 @@ func inviters(v entity.Viewer) []uint32 {
 }
 
 // isInvited reports whether the caller has an invitation from somebody who is still a member.
-func isInvited(v entity.Viewer) bool {
-	return slices.ContainsFunc(inviters(v), func(by uint32) bool {
-		_, there := conversation.Member(v, conversation.Name(v, by))
+func isInvited(v entity.Viewer) bool { return anyIsMember(v, inviters(v)) }
+
+func anyIsMember(v entity.Viewer, numbers []uint32) bool {
+	return slices.ContainsFunc(numbers, func(number uint32) bool {
+		_, there := conversation.Member(v, conversation.Name(v, number))
 		return there
 	})
+}
+
+// reviewInvitations is for a Step in which somebody ceases to be a member. With an owner, all may do.
+func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
+	for _, row := range invitedPeople.Scan(tx, nil) {
+		if leaving.Role == pb.Role_OWNER || row.By == leaving.Number || slices.Contains(row.Earlier, leaving.Number) {
+			tx.Continue(&pb.VoidInvitationsRequest{})
+			return
+		}
+	}
+}
+
+func void(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInvitationsResponse, error) {
+	rows := 0
+	for key, row := range invitedPeople.ScanAfter(tx, nil, pb.InvitedPersonKey{User: req.After}) {
+		if row.By != 0 && !anyIsMember(tx, append([]uint32{row.By}, row.Earlier...)) {
+			invitedPeople.Put(tx, key, &pb.InvitedPerson{UserId: row.UserId, Declined: row.Declined})
+			tx.Tell(entity.User(tx.Self().Tenant, row.UserId), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
+		}
+		if rows++; rows == reviewedAtOnce {
+			tx.Continue(&pb.VoidInvitationsRequest{After: key.User})
+			break
+		}
+	}
+	return &pb.VoidInvitationsResponse{}, nil
 }
 
 func endInvitation(tx *entity.Tx, user string) bool {
@@ -131,7 +160,7 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a closed door.
 	}
 	other := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
-	return &pb.MayAddResponse{Yes: user.Approached(v, other, pb.Act_INVITE) == user.Admitted}, nil
+	return &pb.MayAddResponse{Yes: user.Approached(v, other, pb.Act_INVITE) == user.Admitted && !addsTooOften(v)}, nil
 }
 
 // invited runs on the user who was invited. What they do not want to receive is dropped here.

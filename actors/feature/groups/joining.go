@@ -116,7 +116,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 }
 
 // admitAll lets in those of the given users who are willing, and invites the others and those
-// who have left. Banned users are only let in or invited with an amnesty. If the caller may not see the
+// who were members before. Banned users are only invited with an amnesty. If the caller may not see the
 // members, the result does not depend on who is a member or is banned.
 func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteResponse, error) {
 	me, err := conversation.RequireMember(tx)
@@ -130,7 +130,7 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 			continue
 		}
 		m, there := conversation.Member(tx, user)
-		left := m != nil && !there && !banned(tx, user)
+		left := m != nil && !there
 		will := slices.Contains(willing, user)
 		barred := !there && (!amnesty && banned(tx, user) || conversation.Seatable(tx, user) != nil)
 		switch {

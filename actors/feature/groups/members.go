@@ -142,6 +142,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "only the owner can remove an admin")
 	case there:
 		conversation.Exit(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
+		reviewInvitations(tx, them)
 	case banned(tx, req.UserId):
 		return &pb.RemoveResponse{}, nil // Nothing changes.
 	}
@@ -159,6 +160,7 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "make somebody else an admin before you leave, or dissolve the channel")
 	}
 	conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
+	reviewInvitations(tx, me)
 	return &pb.LeaveResponse{}, nil
 }
 
@@ -184,6 +186,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error
 	}
 	conversation.Dissolve(tx, &pb.GroupDissolved{})
 	tx.Continue(&pb.DissolvePageRequest{})
+	reviewInvitations(tx, me)
 	return &pb.DissolveResponse{}, nil
 }
 

@@ -19,6 +19,7 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(followers),
 	entity.Query(followed),
+	entity.Query(shows),
 
 	entity.Command(follow),
 	entity.Command(unfollow),
@@ -107,7 +108,7 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			resp.UserIds = append(resp.UserIds, id)
 		}
 	}
-	resp.Cursor = cursor
+	resp.UserIds, resp.Cursor = shown(v, req.UserId, resp.UserIds), cursor
 	return resp, nil
 }
 
@@ -128,7 +129,31 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 	for _, f := range all {
 		resp.UserIds = append(resp.UserIds, f.UserId)
 	}
+	resp.UserIds = shown(v, req.UserId, resp.UserIds)
 	return resp, nil
+}
+
+// shown returns those in somebody's list whom the caller may see there. A follow says something about
+// two people, so both decide.
+func shown(v *entity.View, owner string, list []string) (some []string) {
+	if owner == v.Caller().User {
+		return list
+	}
+	each := make([]*pb.ShowsFollowsRequest, len(list))
+	for i, id := range list {
+		each[i] = &pb.ShowsFollowsRequest{UserId: id}
+	}
+	for i, one := range entity.AskAll[*pb.ShowsFollowsResponse](v, each) {
+		if one.Reply.GetYes() {
+			some = append(some, list[i])
+		}
+	}
+	return some
+}
+
+func shows(v *entity.View, req *pb.ShowsFollowsRequest) (*pb.ShowsFollowsResponse, error) {
+	who, err := visitor(v, req.UserId, 0)
+	return &pb.ShowsFollowsResponse{Yes: err == nil && user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}, nil
 }
 
 func hidden() error {

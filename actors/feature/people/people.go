@@ -80,12 +80,14 @@ func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.
 		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(), Username: p.GetUsername(),
 		MayWrite: decide(pb.Act_SEND_MESSAGE).Allowed, MayInvite: decide(pb.Act_INVITE).Allowed, Mark: marked.GetMark(),
 	}
-	if decide(pb.Act_SEE_PROFILE).Allowed {
-		card.Avatar, card.Bio = p.GetAvatar(), p.GetBio()
+	shown := func(said string, act pb.Act) string {
+		if said == "" || !decide(act).Allowed { // Most people leave most of it empty, so this saves rows.
+			return ""
+		}
+		return said
 	}
-	if p.GetGender() != "" && decide(pb.Act_SEE_GENDER).Allowed { // Most people say nothing, so this saves rows.
-		card.Gender = p.GetGender()
-	}
+	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.Act_SEE_PROFILE), shown(p.GetBio(), pb.Act_SEE_BIO)
+	card.Gender, card.PhoneNumber = shown(p.GetGender(), pb.Act_SEE_GENDER), shown(p.GetPhoneNumber(), pb.Act_SEE_NUMBER)
 	if follows, ok := user.Follows.Get(v); ok && decide(pb.Act_SEE_FOLLOWS).Allowed {
 		card.Followers, card.Followed = follows.GetFollowers(), follows.GetFollowed()
 	}
@@ -107,8 +109,8 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 		return nil, err
 	case conversation.HidesMembers(v):
 		return nil, entity.Errorf(entity.Denied, "the subscribers of a channel do not know each other")
-	case conversation.Of(v).GetAsked() != 0:
-		return &pb.AcquaintedResponse{}, nil // One of the two has not accepted the other's request.
+	case conversation.Of(v).GetAsked() != 0, conversation.Of(v).GetSilent() != 0:
+		return &pb.AcquaintedResponse{}, nil // One of the two has not answered the other.
 	case int(conversation.Of(v).Members) > most:
 		return nil, entity.Errorf(entity.TooLarge, "people know each other only in groups with at most %d members", most)
 	}

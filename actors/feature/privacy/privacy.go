@@ -13,6 +13,7 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Command(set),
 	entity.Command(except),
 	entity.Query(listExceptions),
+	entity.Before(exceptedErased),
 	entity.Query(explain),
 
 	entity.Command(block),

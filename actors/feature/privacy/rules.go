@@ -78,6 +78,9 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 	}
 	if changed {
 		user.Rules.Put(tx, key, rule)
+		for _, id := range req.UserIds {
+			user.Retie(tx, user.PersonOf(tx, id).Number)
+		}
 		tx.Emit(&pb.PrivacyChanged{Act: req.Act})
 	}
 	return &pb.ExceptPrivacyResponse{}, nil
@@ -104,6 +107,19 @@ func exceptOne(tx *entity.Tx, req *pb.ExceptPrivacyRequest, id string, rule *pb.
 	}
 	user.Exceptions.Put(tx, key, &pb.PrivacyException{UserId: id, Allowed: allowed})
 	return true, nil
+}
+
+// exceptedErased ends what exceptions allow to somebody who was erased.
+func exceptedErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+	for act, rule := range user.Rules.Scan(tx, nil) {
+		key := pb.PrivacyExceptionKey{Act: act.Act, User: req.User}
+		if e, _ := user.Exceptions.Get(tx, key); e.GetAllowed() {
+			user.Exceptions.Delete(tx, key)
+			user.Rules.Put(tx, act, &pb.PrivacyRule{Audience: rule.Audience, Exceptions: rule.Exceptions - 1})
+			tx.Emit(&pb.PrivacyChanged{Act: pb.Act(act.Act)})
+		}
+	}
+	return nil
 }
 
 func listExceptions(v *entity.View, req *pb.PrivacyExceptionsRequest) (*pb.PrivacyExceptionsResponse, error) {

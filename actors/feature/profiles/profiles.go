@@ -30,7 +30,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(unnamed),
 	entity.After(erased),
 }, Trial: entity.Trial{
-	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}},
+	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}
 
 var maxBioChars = entity.NewCount("max_bio_chars", 70, entity.Setting[int]{Unit: "code points", Least: 0, Most: 4096,
@@ -60,6 +60,7 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 	p := user.Profiles.Edit(tx)
 	for _, set := range []struct{ to, from *string }{
 		{&p.FirstName, req.FirstName}, {&p.LastName, req.LastName}, {&p.Bio, req.Bio}, {&p.Avatar, req.Avatar}, {&p.Gender, req.Gender},
+		{&p.PhoneNumber, req.PhoneNumber},
 	} {
 		if set.from != nil {
 			*set.to = *set.from

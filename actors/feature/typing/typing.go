@@ -6,11 +6,13 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // Feature is typing.
 var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Command(typed),
+	entity.Query(shunned),
 }}
 
 var maxTypingMembers = entity.NewCount("max_typing_members", 200, entity.Setting[int]{Unit: "members", Least: 0, Most: 500,
@@ -29,6 +31,21 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.Unanswered(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
 	}
-	conversation.SignalOpenly(tx, &pb.Typed{Activity: req.Activity})
+	var blocked *pb.ShunnedResponse
+	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // There, whoever has blocked cannot type.
+		if blocked, err = entity.Ask[*pb.ShunnedResponse](tx, &pb.ShunnedRequest{}); err != nil {
+			return nil, err
+		}
+	}
+	conversation.SignalOpenly(tx, &pb.Typed{Activity: req.Activity}, blocked.GetUsers())
 	return &pb.TypeResponse{}, nil
+}
+
+// shunned runs on the person who types.
+func shunned(v *entity.View, _ *pb.ShunnedRequest) (*pb.ShunnedResponse, error) {
+	resp := &pb.ShunnedResponse{}
+	for key := range user.Blocked.Scan(v, nil) {
+		resp.Users = append(resp.Users, key.User)
+	}
+	return resp, nil
 }

@@ -235,13 +235,19 @@ export interface Methods {
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
   /**
    * Invite adds people to the conversation, or sends them an invitation: each of them decides who
-   * may add them, and whoever has left is only invited. The caller needs the role in the permission `invite`.
+   * may add them, and whoever was a member before is only invited, like somebody whom the caller has added
+   * to many others that day. The caller needs the role in the permission `invite`.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /** InviteAll invites the members of another conversation. */
   'Groups.InviteAll': [InviteAllRequest, InviteAllResponse];
   /** Join makes the caller a member of a group or a channel that is open or has invited them. */
   'Groups.Join': [JoinRequest, JoinResponse];
+  /**
+   * AddedBy lists the groups and channels of the caller to which a person has added them without
+   * asking. Offer to leave these when the caller blocks that person.
+   */
+  'Groups.AddedBy': [AddedByRequest, AddedByResponse];
   /**
    * Invitations lists the invitations that the caller has received. They accept one with Join,
    * and can see the conversation with Get before.
@@ -329,9 +335,12 @@ export interface Methods {
   'Pages.Decline': [DeclineFollowerRequest, DeclineFollowerResponse];
   /** Remove removes a follower of the caller. Their devices remove the page from their dialogs. */
   'Pages.Remove': [RemoveFollowerRequest, RemoveFollowerResponse];
-  /** Followers lists who follows a person, if the caller may see it (see the act SEE_FOLLOWS). */
+  /**
+   * Followers lists who follows a person, if the caller may see it (see the act SEE_FOLLOWS). Others
+   * than that person get only followers who allow it, too, so a page can be short or empty.
+   */
   'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
-  /** Followed lists whom a person follows, if the caller may see it. */
+  /** Followed lists whom a person follows, by the same rules as Followers. */
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
   /** Pin pins a message. The caller needs the role in the conversation's permission `pin`. */
   'Pins.Pin': [PinRequest, PinResponse];
@@ -376,7 +385,7 @@ export interface Methods {
   'Privacy.Unblock': [UnblockRequest, UnblockResponse];
   /** Blocked lists the people whom the caller has blocked. */
   'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
-  /** Change changes the caller's name, picture, bio or gender. */
+  /** Change changes the caller's name, picture, bio, gender or shown phone number. */
   'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
   /**
    * ClaimName gives a username to the caller. It is refused if somebody else has this
@@ -505,6 +514,7 @@ export type Query =
   | 'Friends.Requests'
   | 'Groups.Get'
   | 'Groups.Members'
+  | 'Groups.AddedBy'
   | 'Groups.Invitations'
   | 'Groups.Bans'
   | 'Guardians.Show'
@@ -1054,7 +1064,7 @@ export interface ConsentWithdrawn {
  */
 export type Act =
   | 'ACT_UNSPECIFIED'
-  /** Picture and bio. */
+  /** The picture, and the bio unless SEE_BIO says otherwise. */
   | 'SEE_PROFILE'
   /** Whether they are online, when they were last seen, and their status. */
   | 'SEE_PRESENCE'
@@ -1073,7 +1083,11 @@ export type Act =
   /** Follow their page at once. People who may not can send a request instead. */
   | 'FOLLOW'
   /** Who follows them, whom they follow, and how many these are. */
-  | 'SEE_FOLLOWS';
+  | 'SEE_FOLLOWS'
+  /** Until an audience is chosen, those of SEE_PROFILE and its exceptions apply. */
+  | 'SEE_BIO'
+  /** The phone number, if they have put it into their profile. */
+  | 'SEE_NUMBER';
 
 /** An Audience is a set of people. Each one contains those with larger numbers. */
 export type Audience =
@@ -1097,7 +1111,9 @@ export type Reason =
   /** The person has made an exception for them. */
   | 'EXCEPTION'
   /** The audience that the person has chosen, or the default. */
-  | 'RULE';
+  | 'RULE'
+  /** The audience is smaller than that, because the person is a minor. */
+  | 'MINOR';
 
 /** A PrivacyException allows or refuses an act to one person, whatever the audience is. */
 export interface PrivacyException {
@@ -1671,6 +1687,8 @@ export interface PersonItem {
   followers?: number;
   /** Number of people whom they follow. */
   followed?: number;
+  /** As in ChangeProfileRequest. */
+  phone_number?: string;
 }
 
 /**
@@ -1898,7 +1916,7 @@ export interface ListDialogsResponse {
 
 export interface DialogItem {
   conversation_id?: number;
-  /** User id of the other person in a direct conversation. */
+  /** User id of the other person in a direct conversation. If they were erased, it is "(deleted)". */
   peer?: string;
   /** Unix milliseconds. */
   joined_at?: number;
@@ -2434,6 +2452,15 @@ export interface InviteAllResponse {
   /** Empty: this is the last page. */
   cursor?: string;
   invited?: string[];
+}
+
+export interface AddedByRequest {
+  user_id?: string;
+}
+
+export interface AddedByResponse {
+  /** At most the latest 500. */
+  conversation_ids?: number[];
 }
 
 export type InvitationsRequest = Record<string, never>;
@@ -3197,6 +3224,11 @@ export interface ChangeProfileRequest {
    * reader.
    */
   gender?: string;
+  /**
+   * The number with which the caller signs in, to show it (SEE_NUMBER). Without this, the server has only
+   * a hash of it. It is removed when the number is not theirs any more.
+   */
+  phone_number?: string;
 }
 
 export type ChangeProfileResponse = Record<string, never>;

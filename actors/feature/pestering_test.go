@@ -1,0 +1,149 @@
+package feature_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// What somebody can do to a person who does not want it.
+
+// card returns what somebody sees of another person, whom they may know from a conversation.
+func (s *server) card(c, of entity.Caller, via uint64) *pb.PersonItem {
+	s.t.Helper()
+	return do[*pb.GetPeopleResponse](s, c, "People.Get", &pb.GetPeopleRequest{UserIds: []string{of.User}, ConversationId: via}).People[0]
+}
+
+func TestNobodyBecomesAcquaintedByOpeningAChat(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	group := s.openGroup(ann)
+	s.enter(bob, group)
+	chat := do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann", ConversationId: group}).ConversationId
+	do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: "bob"})
+	s.send(bob, chat, "hello")
+	s.block(ann, bob)
+	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
+	if s.card(bob, ann, chat).MayInvite || len(s.invite(bob, s.club(bob), "ann").UserIds) > 0 {
+		t.Error("bob is acquainted with ann, who has never answered")
+	}
+	s.send(ann, chat, "hello")
+	if !s.card(bob, ann, 0).MayInvite {
+		t.Error("they are not acquainted, although both have written")
+	}
+}
+
+func TestOnePersonAddsAnotherToFewGroups(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	s.openDirect(ann, bob)
+	for range 12 {
+		do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.openGroup(ann)}) // Her own do not count.
+		s.club(bob, "ann")
+	}
+	if groups := len(s.dialogs(ann)) - 1; groups != 10 || s.invitations(ann) != 2 {
+		t.Errorf("ann is in %d groups and has %d invitations, want 10 and 2", groups, s.invitations(ann))
+	}
+	addedBy := func() []uint64 {
+		return do[*pb.AddedByResponse](s, ann, "Groups.AddedBy", &pb.AddedByRequest{UserId: "bob"}).ConversationIds
+	}
+	do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: addedBy()[0]})
+	if n := len(addedBy()); n != 9 {
+		t.Errorf("ann is offered to leave %d groups, want the other 9", n)
+	}
+	s.after(24 * time.Hour)
+	if s.club(bob, "ann"); len(s.dialogs(ann))-1 != 10 {
+		t.Error("a day later bob cannot add her either")
+	}
+}
+
+func TestWhoWasRemovedIsOnlyInvitedAgain(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	s.openDirect(ann, bob)
+	group := s.club(bob, "ann")
+	do[*pb.RemoveResponse](s, bob, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: "ann"})
+	if got := s.invite(bob, group, "ann"); len(got.Invited) != 1 {
+		t.Errorf("%v: a group that she had muted would be back without that", got)
+	}
+	s.enter(ann, group)
+}
+
+func TestAnInvitationEndsWhenItCannotBeAccepted(t *testing.T) {
+	for name, end := range map[string]func(*server, entity.Caller, uint64){
+		"left": func(s *server, c entity.Caller, id uint64) {
+			do[*pb.LeaveResponse](s, c, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+		},
+		"dissolved it": func(s *server, c entity.Caller, id uint64) {
+			do[*pb.DissolveResponse](s, c, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id})
+		},
+		"deleted their account": func(s *server, c entity.Caller, _ uint64) { s.deleteAccount(c) },
+	} {
+		s := newServer(t)
+		ann, bob := s.signUp("ann"), s.signUp("bob")
+		if end(s, bob, s.club(bob, "ann")); s.invitations(ann) != 0 {
+			t.Errorf("the invitation stays after the inviter has %s", name)
+		}
+	}
+}
+
+func TestSomebodyWritesToFewStrangersEachDay(t *testing.T) {
+	s := newServer(t)
+	bob := s.signUp("bob")
+	opens := func(id string) bool {
+		_, refused := s.try(bob, "Directs.Open", &pb.OpenDirectRequest{UserId: id})
+		return refused == nil
+	}
+	for i := range 51 {
+		if opens(fmt.Sprint("stranger", i)) != (i < 50) {
+			t.Fatalf("request %d of 50 has the wrong result", i+1)
+		}
+	}
+	do[*pb.SaveContactResponse](s, s.signUp("ann"), "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Bob"})
+	if !opens("stranger0") || !opens("ann") {
+		t.Error("bob cannot open a chat that exists, or that is no request")
+	}
+	if s.after(time.Hour); !opens("stranger50") {
+		t.Error("the limit does not pass")
+	}
+}
+
+func TestWhoIsBlockedSeesNoTypingInAGroup(t *testing.T) {
+	s := newServer(t)
+	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")
+	group := s.openGroup(ann)
+	s.enter(bob, group)
+	s.enter(cid, group)
+	s.block(ann, bob)
+	var heard []uint64
+	s.Heard = func(e *entity.Event) { heard = append(heard, e.Audience.Users...) }
+	do[*pb.TypeResponse](s, ann, "Typing.Type", &pb.TypeRequest{ConversationId: group})
+	if slices.Contains(heard, bob.Number) || !slices.Contains(heard, cid.Number) {
+		t.Errorf("%v see it, want %d and not %d", heard, cid.Number, bob.Number)
+	}
+}
+
+func TestWhoHidesTheirFollowsIsInNoListOfOthers(t *testing.T) {
+	s := newServer(t)
+	ann, bob, star := s.signUp("ann"), s.signUp("bob"), s.signUp("star")
+	for _, c := range []entity.Caller{ann, star} {
+		for _, act := range []pb.Act{pb.Act_FOLLOW, pb.Act_SEE_FOLLOWS} {
+			do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
+		}
+	}
+	do[*pb.FollowResponse](s, ann, "Pages.Follow", &pb.FollowRequest{UserId: "star"})
+	do[*pb.FollowResponse](s, star, "Pages.Follow", &pb.FollowRequest{UserId: "ann"})
+	listed := func(c entity.Caller) int {
+		return len(do[*pb.ListFollowersResponse](s, c, "Pages.Followers", &pb.ListFollowersRequest{UserId: "star"}).UserIds) +
+			len(do[*pb.ListFollowedResponse](s, c, "Pages.Followed", &pb.ListFollowedRequest{UserId: "star"}).UserIds)
+	}
+	before := listed(bob)
+	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_FOLLOWS, Audience: pb.Audience_NOBODY})
+	if got := []int{before, listed(bob), listed(ann), listed(star)}; !slices.Equal(got, []int{2, 0, 2, 2}) {
+		t.Errorf("bob before and after, ann and the star find her in %v lists", got)
+	}
+}

@@ -1,0 +1,86 @@
+package feature_test
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// An app may give the id of an erased person to somebody else, who must be a stranger to everybody.
+
+// succeed erases somebody, and signs up the next person with their id.
+func (s *server) succeed(c entity.Caller) {
+	s.t.Helper()
+	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	s.deleteAccount(c)
+	s.after(31 * 24 * time.Hour)
+	if out := s.callInside(c, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix(), PhoneNumber: bobsNumber}); out.Err != nil {
+		s.t.Fatal(out.Err)
+	}
+}
+
+const bobsNumber = 15550000001
+
+func TestASuccessorIsNoContactAndNoException(t *testing.T) {
+	s := newServer(t)
+	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")
+	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
+	do[*pb.SaveContactResponse](s, cid, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
+	do[*pb.ExceptPrivacyResponse](s, cid, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+	do[*pb.RemoveContactResponse](s, cid, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "bob"})
+	s.succeed(bob)
+	for _, other := range []entity.Caller{ann, cid} {
+		if s.card(bob, other, 0).MayWrite {
+			t.Errorf("the next bob may write to %s", other.User)
+		}
+	}
+	if s.rowsWith("Grandpa") > 0 {
+		t.Error("the name that ann gave the erased person is still stored")
+	}
+}
+
+func TestASuccessorHasToAskBeforeTheyWrite(t *testing.T) {
+	for rule, want := range map[pb.Audience]int{pb.Audience_ACQUAINTED: 1, pb.Audience_NOBODY: 0} {
+		s := newServer(t)
+		ann, bob := s.signUp("ann"), s.signUp("bob")
+		chat := s.openDirect(ann, bob)
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
+		s.succeed(bob)
+		if s.dialogs(ann)[0].Peer == "bob" {
+			t.Error("the old chat has the name of the next bob")
+		}
+		do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
+		s.send(bob, chat, "it is me")
+		requests, _ := s.lists(ann, &pb.ListDialogsRequest{Requests: true})
+		if len(requests) != want || len(s.texts(ann, chat)) != want || s.card(bob, ann, chat).MayInvite {
+			t.Errorf("%s: ann has %d requests and reads %q; bob sees %v", rule, len(requests), s.texts(ann, chat), s.card(bob, ann, chat))
+		}
+		s.openDirect(ann, bob)
+		if s.dialogs(ann)[0].Peer != "bob" || !s.card(bob, ann, 0).MayInvite {
+			t.Errorf("%s: after ann has opened the chat, it is %v", rule, s.dialogs(ann))
+		}
+	}
+}
+
+func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberAgain(t *testing.T) {
+	s := newServer(t)
+	s.limit("found_by_number", true)
+	ann, bob := s.signUp("ann"), caller(1, "bob")
+	contacts := func() []*pb.SavedContact {
+		s.after(24 * time.Hour)
+		s.signIn(ann, 0)
+		return do[*pb.ListContactsResponse](s, ann, "Contacts.List", &pb.ListContactsRequest{}).Contacts
+	}
+	s.signIn(bob, bobsNumber)
+	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
+	do[*pb.ImportContactsResponse](s, ann, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Bob"}}})
+	before := contacts()
+	s.deleteAccount(bob)
+	after := contacts()
+	s.signIn(caller(1, "robert"), bobsNumber)
+	if again := contacts(); len(before) != 1 || len(after) != 0 || len(again) != 1 || again[0].UserId != "robert" {
+		t.Errorf("the contacts are %v, after the erasure %v, and with a new account %v", before, after, again)
+	}
+}

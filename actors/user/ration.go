@@ -1,0 +1,27 @@
+package user
+
+import "time"
+
+// A Ration is how often somebody may do something in a day. A row needs only one time for it, in Unix
+// milliseconds: until when what they have done counts.
+//
+// The entity that checks a ration is not the one that stores it, so calls at the same moment can exceed
+// it. These are taken from the following days.
+type Ration int
+
+// mostOwed is how far ahead a ration can be used. A row with a later time was written by a wrong clock.
+const mostOwed = 30 * day
+
+// UsedUp reports whether once more would be too often.
+func (r Ration) UsedUp(now time.Time, until int64) bool {
+	return r.Use(now, until) > now.Add(day).UnixMilli()
+}
+
+// Use returns the time for the row after one more use.
+func (r Ration) Use(now time.Time, until int64) int64 {
+	latest := now.Add(mostOwed).UnixMilli()
+	if until < now.UnixMilli() || until > latest {
+		until = now.UnixMilli()
+	}
+	return min(until+day.Milliseconds()/int64(r), latest)
+}
