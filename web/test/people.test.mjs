@@ -220,6 +220,22 @@ story('who is blocked reaches nobody, learns nothing, and is heard again afterwa
   await until(['e-1', 'e-3'], () => ann.reads(/e-\d/g));
 });
 
+story('whoever blocks somebody can leave the groups to which they were added by them', async (world) => {
+  const ann = await world.person('Ann');
+  const eve = await world.reader('Eve');
+  await world.direct(ann, eve);
+  for (const name of ['Trap 1', 'Trap 2']) await eve.call('Groups.Create', { request_id: name.at(-1), name, user_ids: [ann.id] });
+  await ann.row('Trap 2').waitFor();
+  await ann.opens('Eve');
+  await ann.page.getByRole('button', { name: 'More' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Block' }).click();
+  const sheet = ann.page.getByRole('dialog', { name: 'Block Eve?' });
+  await sheet.getByRole('switch', { name: 'Also leave the 2 groups they added you to' }).check();
+  await sheet.getByRole('button', { name: 'Block' }).click();
+  await until(0, () => ann.row('Trap').count());
+  assert.deepEqual(await ann.call('Groups.AddedBy', { user_id: eve.id }), {});
+});
+
 story('one of two people deletes all messages: they are gone for both, and the chat goes on', async (world) => {
   const ann = await world.person('Ann');
   const bob = await world.person('Bob');

@@ -2,7 +2,7 @@
 
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
-import { change, chats } from '../store/state.ts';
+import { change, chats, person } from '../store/state.ts';
 import { openMenu } from '../look/menu.tsx';
 import { t } from '../text/index.ts';
 
@@ -50,7 +50,7 @@ export function chatMenu(event: Event, d: Dialog) {
       icon: 'bin', name: t.clear, bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),
     },
-    Boolean(d.peer) && {
+    Boolean(d.peer) && !person(d.peer!).gone && {
       icon: 'block', name: d.side === 'CLOSED' ? t.unblock : t.block, bad: d.side !== 'CLOSED',
       act: async () => { const ways = await import('../people/ways.tsx'); (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!); },
     },

@@ -53,7 +53,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
     <>
       <aside class="seen"><div class="card"><Somebody person={person(peer)} /></div></aside>
       <div class="sheet">
-        <Rows><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} /><Ways id={peer} /></Rows>
+        <Rows><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{!person(peer).gone && <Ways id={peer} />}</Rows>
         <InCommon user={peer} />
       </div>
     </>

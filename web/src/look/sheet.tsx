@@ -40,10 +40,11 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
 }
 
 /** confirm asks whether to do what cannot be taken back. */
-export function confirm(question: string, explanation: string, action: string, act: () => void) {
+export function confirm(question: string, explanation: string, action: string, act: () => void, choices?: ComponentChildren) {
   openSheet(() => (
     <Sheet title={question}>
       <p class="soft pad">{explanation}</p>
+      {choices}
       <footer class="ends">
         <button class="button" onClick={closeSheet}>{t.cancel}</button>
         <button class="button bad" autofocus onClick={() => { closeSheet(); act(); }}>{action}</button>

@@ -16,12 +16,13 @@ import { say } from './words.ts';
 export function Side({ dialog: d }: { dialog: Dialog }) {
   const peer = d.peer!;
   const name = nameOf(person(peer));
+  const { gone } = person(peer);
   if (d.side === 'CLOSED') {
     return (
       <div class="side-note" role="note">
-        <p><Icon name="block" small />{say.youBlocked(name)}</p>
+        <p><Icon name="block" small />{gone ? name : say.youBlocked(name)}</p>
         <span>
-          <button class="button" onClick={() => unblock(peer)}>{t.unblock}</button>
+          {!gone && <button class="button" onClick={() => unblock(peer)}>{t.unblock}</button>}
           <button class="button bad" onClick={() => confirm(say.deleteChat, say.deleteChatSays, t.delete, () => decline(d))}>{say.deleteChat}</button>
         </span>
       </div>

@@ -1,7 +1,10 @@
 // What one can do with somebody, besides writing to them.
 
+import { signal } from '@preact/signals';
+import { call } from '../api/link.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { Icon } from '../look/icons.tsx';
+import { Switch } from '../look/rows.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
@@ -26,7 +29,19 @@ export function Ways({ id }: { id: string }) {
 }
 
 /** askBlock blocks somebody, if the person is sure. */
-export const askBlock = (id: string) => confirm(say.blockAsk(nameOf(person(id))), say.blockMeans, t.block, () => turn(id, true));
+export function askBlock(id: string) {
+  const groups = signal<readonly number[]>([]);
+  const leaves = signal(false);
+  // Without a connection they can still block.
+  call('Groups.AddedBy', { user_id: id }).then(({ conversation_ids = [] }) => { groups.value = conversation_ids; }, () => {});
+  const Leaving = () => groups.value.length > 0 && (
+    <ul class="rows"><Switch name={say.leaveTheirs(groups.value.length)} on={leaves.value} set={(on) => { leaves.value = on; }} /></ul>
+  );
+  confirm(say.blockAsk(nameOf(person(id))), say.blockMeans, t.block, () => {
+    turn(id, true);
+    if (leaves.value) for (const conversation_id of groups.value) void post('Groups.Leave', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
+  }, <Leaving />);
+}
 export const unblock = (id: string) => turn(id, false);
 
 /** askClear deletes what two people have written to each other, if the person is sure. */

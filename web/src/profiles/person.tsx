@@ -47,6 +47,7 @@ export function Portrait({ person: p, children }: { person: Known; children?: Co
       {ownName(p) !== name && <p class="small soft" dir="auto">{say.ownName(ownName(p))}</p>}
       {p.username && <p class="small soft">@{p.username}</p>}
       {mark && <p class="small says-mark"><Mark of={p} />{say.marks[mark]}</p>}
+      {p.phone_number && <p class="small"><a dir="ltr" href={`tel:${p.phone_number}`}>{p.phone_number}</a></p>}
       {p.gender && <p class="small soft" dir="auto">{genderOf(p.gender)}</p>}
       {p.bio && <p class="bio" dir="auto">{p.bio}</p>}
       {there && <p class="chip">{there}</p>}

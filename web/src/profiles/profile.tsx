@@ -53,6 +53,7 @@ export function Profile() {
         <Field says={t.lastName} value={p.last_name} save={(last_name) => say({ last_name })} complete="family-name" />
         <Field says={t.bio} value={p.bio} save={(bio) => say({ bio })} hint={t.bioSays} />
         <Field says={t.gender} value={genderOf(p.gender ?? '')} save={(written) => say({ gender: asSaid(written) })} hint={t.genderSays} among={suggested()} />
+        <Field says={t.shownNumber} value={p.phone_number} save={(written) => say({ phone_number: written.replace(/[\s().-]/g, '') })} hint={t.shownNumberSays} complete="tel" />
         <Field says={t.status} value={p.presence?.status} save={setStatus} hint={t.statusSays} />
       </Rows>
       <h2>{t.username}</h2>

@@ -110,7 +110,7 @@ export function see(card: PersonItem) {
 export const unsee = (id: string) => seen.delete(id);
 const empties: PersonItem = {
   first_name: undefined, last_name: undefined, username: undefined, avatar: undefined, bio: undefined, presence: undefined, named: undefined,
-  friend: undefined, blocked: undefined, may_write: undefined, may_invite: undefined, gone: undefined, gender: undefined, mark: undefined,
+  friend: undefined, blocked: undefined, may_write: undefined, may_invite: undefined, gone: undefined, gender: undefined, phone_number: undefined, mark: undefined,
 };
 
 export const everybody = () => { void heads.value; return [...people.values()].map((p) => p.value); };

@@ -12,8 +12,10 @@ export const en = {
     NOBODY: { name: 'Nobody', only: 'nobody', says: '' },
   },
   acts: {
-    SEE_PROFILE: { name: 'Picture and about', hint: '', says: 'Everyone sees your name and username: without them, nobody could tell people apart.' },
+    SEE_PROFILE: { name: 'Picture', hint: '', says: 'Everyone sees your name and username: without them, nobody could tell people apart.' },
     SEE_PRESENCE: { name: 'Last seen', hint: 'If you hide yours, you see others’ only roughly', says: 'Whether you are online, your status, and when you were last here. All others see only roughly when that was.' },
+    SEE_BIO: { name: 'About', hint: '', says: 'Until you choose, whoever sees your picture sees this, too.' },
+    SEE_NUMBER: { name: 'Phone number', hint: '', says: 'Nothing is shown as long as you have not put your number into your profile.' },
     SEE_GENDER: { name: 'Gender', hint: '', says: 'Nothing is shown as long as you have said nothing in your profile.' },
     SEE_FOLLOWS: { name: 'Followers', hint: '', says: 'Who follows you, whom you follow, and how many these are.' },
     CREDIT: { name: 'Name on forwarded messages', hint: 'Anyone else forwards your messages without your name', says: 'Who may say that a message is yours when they forward it.' },
@@ -39,6 +41,7 @@ export const en = {
   show: 'Show',
   message: 'Message',
   sendRequest: 'Send a request',
+  asMinor: 'only your contacts, because of your age',
   notFor: (name: string) => `not for ${name}`,
   blockedSays: (name: string) => `You have blocked ${name}. They are not told.`,
   needsConnection: 'You are offline. The server shows this when it can be reached.',
@@ -67,6 +70,7 @@ export const en = {
   askAgain: (when: string) => `Come back when you are older. Until ${when} it takes no other date.`,
 
   ownName: (name: string) => `calls themselves ${name}`,
+  leaveTheirs: (n: number) => (n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`),
   blockAsk: (name: string) => `Block ${name}?`,
   blockMeans: 'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told. What you have said to each other stays.',
   clearAsk: (name: string) => `Delete all messages with ${name}?`,

@@ -14,8 +14,10 @@ export const zh: Words = {
     NOBODY: { name: '没有人', only: '没有人', says: '' },
   },
   acts: {
-    SEE_PROFILE: { name: '头像和简介', hint: '', says: '所有人都能看到你的名字和用户名，否则无法分辨谁是谁。' },
+    SEE_PROFILE: { name: '头像', hint: '', says: '所有人都能看到你的名字和用户名，否则无法分辨谁是谁。' },
     SEE_PRESENCE: { name: '上次在线', hint: '隐藏后，你也只能看到别人的大概时间', says: '你是否在线、你的状态和上次在线的时间。其他人只能看到大概时间。' },
+    SEE_BIO: { name: '简介', hint: '', says: '在你选择之前，能看到头像的人也能看到简介。' },
+    SEE_NUMBER: { name: '手机号', hint: '', says: '只要你没有在资料中填写号码，就不会显示。' },
     SEE_GENDER: { name: '性别', hint: '', says: '只要你没有在资料中填写，就不会显示任何内容。' },
     SEE_FOLLOWS: { name: '粉丝和关注', hint: '', says: '谁关注你、你关注谁，以及各有多少人。' },
     CREDIT: { name: '转发消息署名', hint: '其他人转发你的消息时不带你的名字', says: '谁转发你的消息时可以标明是你写的。' },
@@ -41,6 +43,7 @@ export const zh: Words = {
   show: '查看',
   message: '发消息',
   sendRequest: '发送请求',
+  asMinor: '由于你的年龄，仅限联系人',
   notFor: (name) => `对${name}隐藏`,
   blockedSays: (name) => `你已屏蔽${name}。对方不会收到通知。`,
   needsConnection: '你已离线。连接到服务器后会显示。',
@@ -69,6 +72,7 @@ export const zh: Words = {
   askAgain: (when) => `请长大后再来。${when}之前不接受其他日期。`,
 
   ownName: (name) => `自称：${name}`,
+  leaveTheirs: (n) => `同时退出对方把你加入的 ${n} 个群组`,
   blockAsk: (name) => `屏蔽${name}？`,
   blockMeans: '对方无法再给你发消息或把你加入群组，也看不到你是否在线。对方不会收到通知。你们的聊天记录会保留。',
   clearAsk: (name) => `删除与${name}的所有消息？`,

@@ -42,6 +42,8 @@ export const en = {
   lastName: 'Last name',
   bio: 'About',
   bioSays: 'A few words about yourself',
+  shownNumber: 'Phone number',
+  shownNumberSays: 'Only if you want to show it',
   gender: 'Gender',
   genderSays: 'If you like, in your own words',
   genders: { woman: 'Woman', man: 'Man', 'non-binary': 'Non-binary' },

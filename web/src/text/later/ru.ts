@@ -36,6 +36,8 @@ export const ru: Later = {
   lastName: 'Фамилия',
   bio: 'О себе',
   bioSays: 'Несколько слов о себе',
+  shownNumber: 'Номер телефона',
+  shownNumberSays: 'Если хотите его показывать',
   gender: 'Пол',
   genderSays: 'Если хотите, своими словами',
   genders: { woman: 'Женский', man: 'Мужской', 'non-binary': 'Небинарный' },

@@ -34,6 +34,8 @@ export const zh: Later = {
   lastName: '姓氏',
   bio: '简介',
   bioSays: '简单介绍一下自己',
+  shownNumber: '手机号',
+  shownNumberSays: '想要显示时才填写',
   gender: '性别',
   genderSays: '选填，可以用自己的话',
   genders: { woman: '女', man: '男', 'non-binary': '非二元' },
