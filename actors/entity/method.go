@@ -226,6 +226,8 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 			return Ref{}, Errorf(Invalid, "%s is not a user id", m.to.Name())
 		}
 		return Ref{t, m.On, secret.PageNumber(t, owner)}, nil
+	case m.to == nil && m.On == pb.Kind_NAME:
+		return Office(t), nil
 	case m.to == nil:
 		return c.Caller.Ref(), nil
 	case m.kind.Number != nil:

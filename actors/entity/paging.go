@@ -64,12 +64,12 @@ func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err
 // Cursor returns the cursor for the page after the item with a number.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }
 
-// TakePage returns the first rows, up to a limit, and the cursor for the next page; empty: there is
-// none. number returns the number of a row by which the list is sorted.
-func TakePage[K, M any](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
-	last := uint64(0)
+// TakePage returns the first rows, up to a limit and to MaxPageBytes, and the cursor for the next
+// page; empty: there is none. number returns the number of a row by which the list is sorted.
+func TakePage[K any, M Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
+	last, weight := uint64(0), 0
 	for key, row := range rows {
-		if len(page) == limit {
+		if weight += Weight(row); len(page) == limit || weight > MaxPageBytes && len(page) > 0 {
 			return page, Cursor(last)
 		}
 		last, page = number(key), append(page, row)

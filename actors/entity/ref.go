@@ -56,8 +56,9 @@ func Name(t Tenant, username string) Ref {
 	return Ref{t, pb.Kind_NAME, number("name", t, strings.ToLower(username))}
 }
 
-// Keys returns the entity with the server keys of a tenant. The space keeps it apart from usernames.
-func Keys(t Tenant) Ref { return Name(t, "server keys") }
+// Office returns the entity with what belongs to a tenant itself, such as its server keys. The space
+// keeps it apart from usernames.
+func Office(t Tenant) Ref { return Name(t, "server keys") }
 
 // UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
 // user's row has the subject, so that another one with the same number is refused.

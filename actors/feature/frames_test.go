@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -42,5 +43,31 @@ func TestAPageFitsIntoAFrameAsJSON(t *testing.T) {
 		if err != nil || len(page) > 256<<10 {
 			t.Errorf("with %s a page has %d KiB (%v), want at most 256", name, len(page)>>10, err)
 		}
+	}
+}
+
+func TestAPageOfFriendsWithTagsFitsIntoAFrame(t *testing.T) {
+	const friends = 200
+	s, alice := newServer(t), caller(1, "alice")
+	do[*pb.SetFriendRulesResponse](s, alice, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+	var tags []string
+	for i := range 10 {
+		tags = append(tags, strings.Repeat(string(rune('😀'+i)), 32))
+	}
+	for i := range friends {
+		id := fmt.Sprint("friend", i)
+		do[*pb.AskFriendResponse](s, caller(1, id), "Friends.Ask", &pb.AskFriendRequest{UserId: "alice"})
+		do[*pb.TagFriendResponse](s, alice, "Friends.Tag", &pb.TagFriendRequest{UserId: id, Tags: tags})
+	}
+	listed := 0
+	for req := (&pb.ListFriendsRequest{}); listed == 0 || req.Cursor != ""; {
+		resp := do[*pb.ListFriendsResponse](s, alice, "Friends.List", req)
+		if page, err := wire.AppendJSON(nil, resp); err != nil || len(page) > 256<<10 {
+			t.Fatalf("a page has %d KiB (%v), want at most 256", len(page)>>10, err)
+		}
+		listed, req.Cursor = listed+len(resp.Friends), resp.Cursor
+	}
+	if listed != friends {
+		t.Errorf("%d friends are listed, want %d", listed, friends)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func (s *server) born(id, date string) (c entity.Caller, refused bool) {
 	s.t.Helper()
 	c = s.signUp(id)
-	return c, do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: date}).RefusedUntil != 0
+	return c, do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: date, Country: "US"}).RefusedUntil != 0
 }
 
 func withAges(t *testing.T) *server {

@@ -78,9 +78,11 @@ func (AgeBand) EnumDescriptor() ([]byte, []int) {
 }
 
 type DeclareAgeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	BirthDate     string                 `protobuf:"bytes,2,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // "2010-05-31"
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	BirthDate string                 `protobuf:"bytes,2,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // "2010-05-31"
+	// Where the person lives, as in ISO 3166: "DE". It is needed if Get says so, and is not stored.
+	Country       string `protobuf:"bytes,3,opt,name=country,proto3" json:"country,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -125,6 +127,13 @@ func (x *DeclareAgeRequest) GetRequestId() string {
 func (x *DeclareAgeRequest) GetBirthDate() string {
 	if x != nil {
 		return x.BirthDate
+	}
+	return ""
+}
+
+func (x *DeclareAgeRequest) GetCountry() string {
+	if x != nil {
+		return x.Country
 	}
 	return ""
 }
@@ -220,10 +229,13 @@ func (*GetAgeRequest) Descriptor() ([]byte, []int) {
 }
 
 type GetAgeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Asked         bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // The tenant asks for the age. If not, Declare is refused.
-	Band          AgeBand                `protobuf:"varint,2,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	RefusedUntil  int64                  `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"` // As in DeclareAgeResponse.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Asked        bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // The tenant asks for the age. If not, Declare is refused.
+	Band         AgeBand                `protobuf:"varint,2,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
+	RefusedUntil int64                  `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"` // As in DeclareAgeResponse.
+	CountryAsked bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // Declare needs a country.
+	// The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not.
+	FrozenUntil   int64 `protobuf:"varint,5,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -279,6 +291,957 @@ func (x *GetAgeResponse) GetRefusedUntil() int64 {
 	return 0
 }
 
+func (x *GetAgeResponse) GetCountryAsked() bool {
+	if x != nil {
+		return x.CountryAsked
+	}
+	return false
+}
+
+func (x *GetAgeResponse) GetFrozenUntil() int64 {
+	if x != nil {
+		return x.FrozenUntil
+	}
+	return 0
+}
+
+type ReportAgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // How the caller knows. Only who runs the server reads it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAgeRequest) Reset() {
+	*x = ReportAgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAgeRequest) ProtoMessage() {}
+
+func (x *ReportAgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAgeRequest.ProtoReflect.Descriptor instead.
+func (*ReportAgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ReportAgeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ReportAgeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ReportAgeRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type ReportAgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAgeResponse) Reset() {
+	*x = ReportAgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAgeResponse) ProtoMessage() {}
+
+func (x *ReportAgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAgeResponse.ProtoReflect.Descriptor instead.
+func (*ReportAgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{5}
+}
+
+type ListDoubtedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListDoubtedRequest) Reset() {
+	*x = ListDoubtedRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListDoubtedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListDoubtedRequest) ProtoMessage() {}
+
+func (x *ListDoubtedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListDoubtedRequest.ProtoReflect.Descriptor instead.
+func (*ListDoubtedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ListDoubtedRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListDoubtedRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListDoubtedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	People        []*DoubtedPerson       `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListDoubtedResponse) Reset() {
+	*x = ListDoubtedResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListDoubtedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListDoubtedResponse) ProtoMessage() {}
+
+func (x *ListDoubtedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListDoubtedResponse.ProtoReflect.Descriptor instead.
+func (*ListDoubtedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListDoubtedResponse) GetPeople() []*DoubtedPerson {
+	if x != nil {
+		return x.People
+	}
+	return nil
+}
+
+func (x *ListDoubtedResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type AgeReportsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeReportsRequest) Reset() {
+	*x = AgeReportsRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeReportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeReportsRequest) ProtoMessage() {}
+
+func (x *AgeReportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeReportsRequest.ProtoReflect.Descriptor instead.
+func (*AgeReportsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *AgeReportsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type AgeReportsResponse struct {
+	state         protoimpl.MessageState       `protogen:"open.v1"`
+	Band          AgeBand                      `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
+	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // Correct or Dismiss was called for the person before.
+	FrozenUntil   int64                        `protobuf:"varint,3,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"` // As in GetAgeResponse.
+	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeReportsResponse) Reset() {
+	*x = AgeReportsResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeReportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeReportsResponse) ProtoMessage() {}
+
+func (x *AgeReportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeReportsResponse.ProtoReflect.Descriptor instead.
+func (*AgeReportsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AgeReportsResponse) GetBand() AgeBand {
+	if x != nil {
+		return x.Band
+	}
+	return AgeBand_AGE_UNKNOWN
+}
+
+func (x *AgeReportsResponse) GetChecked() bool {
+	if x != nil {
+		return x.Checked
+	}
+	return false
+}
+
+func (x *AgeReportsResponse) GetFrozenUntil() int64 {
+	if x != nil {
+		return x.FrozenUntil
+	}
+	return 0
+}
+
+func (x *AgeReportsResponse) GetReports() []*AgeReportsResponse_Report {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
+type CorrectAgeRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	BirthDate string                 `protobuf:"bytes,3,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // As in DeclareAgeRequest.
+	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest; empty: only least_age counts.
+	// Confirms that the person is to be erased if they are too young. Without it such a date is refused.
+	Erase         bool `protobuf:"varint,5,opt,name=erase,proto3" json:"erase,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrectAgeRequest) Reset() {
+	*x = CorrectAgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrectAgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrectAgeRequest) ProtoMessage() {}
+
+func (x *CorrectAgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrectAgeRequest.ProtoReflect.Descriptor instead.
+func (*CorrectAgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CorrectAgeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CorrectAgeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *CorrectAgeRequest) GetBirthDate() string {
+	if x != nil {
+		return x.BirthDate
+	}
+	return ""
+}
+
+func (x *CorrectAgeRequest) GetCountry() string {
+	if x != nil {
+		return x.Country
+	}
+	return ""
+}
+
+func (x *CorrectAgeRequest) GetErase() bool {
+	if x != nil {
+		return x.Erase
+	}
+	return false
+}
+
+type CorrectAgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN: the person is too young, and is being erased.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrectAgeResponse) Reset() {
+	*x = CorrectAgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrectAgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrectAgeResponse) ProtoMessage() {}
+
+func (x *CorrectAgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrectAgeResponse.ProtoReflect.Descriptor instead.
+func (*CorrectAgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *CorrectAgeResponse) GetBand() AgeBand {
+	if x != nil {
+		return x.Band
+	}
+	return AgeBand_AGE_UNKNOWN
+}
+
+type DismissAgeReportsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissAgeReportsRequest) Reset() {
+	*x = DismissAgeReportsRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissAgeReportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissAgeReportsRequest) ProtoMessage() {}
+
+func (x *DismissAgeReportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissAgeReportsRequest.ProtoReflect.Descriptor instead.
+func (*DismissAgeReportsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *DismissAgeReportsRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *DismissAgeReportsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type DismissAgeReportsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissAgeReportsResponse) Reset() {
+	*x = DismissAgeReportsResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissAgeReportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissAgeReportsResponse) ProtoMessage() {}
+
+func (x *DismissAgeReportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissAgeReportsResponse.ProtoReflect.Descriptor instead.
+func (*DismissAgeReportsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{13}
+}
+
+type DoubtAgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DoubtAgeRequest) Reset() {
+	*x = DoubtAgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DoubtAgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DoubtAgeRequest) ProtoMessage() {}
+
+func (x *DoubtAgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DoubtAgeRequest.ProtoReflect.Descriptor instead.
+func (*DoubtAgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *DoubtAgeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type DoubtAgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DoubtAgeResponse) Reset() {
+	*x = DoubtAgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DoubtAgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DoubtAgeResponse) ProtoMessage() {}
+
+func (x *DoubtAgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DoubtAgeResponse.ProtoReflect.Descriptor instead.
+func (*DoubtAgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{15}
+}
+
+type EndAgeDoubtRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndAgeDoubtRequest) Reset() {
+	*x = EndAgeDoubtRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndAgeDoubtRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndAgeDoubtRequest) ProtoMessage() {}
+
+func (x *EndAgeDoubtRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndAgeDoubtRequest.ProtoReflect.Descriptor instead.
+func (*EndAgeDoubtRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{16}
+}
+
+type EndAgeDoubtResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndAgeDoubtResponse) Reset() {
+	*x = EndAgeDoubtResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndAgeDoubtResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndAgeDoubtResponse) ProtoMessage() {}
+
+func (x *EndAgeDoubtResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndAgeDoubtResponse.ProtoReflect.Descriptor instead.
+func (*EndAgeDoubtResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{17}
+}
+
+type FileAgeDoubtRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`    // User number.
+	Person        *DoubtedPerson         `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // Absent: they are taken out.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileAgeDoubtRequest) Reset() {
+	*x = FileAgeDoubtRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileAgeDoubtRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileAgeDoubtRequest) ProtoMessage() {}
+
+func (x *FileAgeDoubtRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileAgeDoubtRequest.ProtoReflect.Descriptor instead.
+func (*FileAgeDoubtRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *FileAgeDoubtRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *FileAgeDoubtRequest) GetPerson() *DoubtedPerson {
+	if x != nil {
+		return x.Person
+	}
+	return nil
+}
+
+type FileAgeDoubtResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileAgeDoubtResponse) Reset() {
+	*x = FileAgeDoubtResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileAgeDoubtResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileAgeDoubtResponse) ProtoMessage() {}
+
+func (x *FileAgeDoubtResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileAgeDoubtResponse.ProtoReflect.Descriptor instead.
+func (*FileAgeDoubtResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{19}
+}
+
+type SaidOfAgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"` // User number.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SaidOfAgeRequest) Reset() {
+	*x = SaidOfAgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SaidOfAgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SaidOfAgeRequest) ProtoMessage() {}
+
+func (x *SaidOfAgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SaidOfAgeRequest.ProtoReflect.Descriptor instead.
+func (*SaidOfAgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SaidOfAgeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SaidOfAgeRequest) GetAbout() uint64 {
+	if x != nil {
+		return x.About
+	}
+	return 0
+}
+
+type SaidOfAgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SaidOfAgeResponse) Reset() {
+	*x = SaidOfAgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SaidOfAgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SaidOfAgeResponse) ProtoMessage() {}
+
+func (x *SaidOfAgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SaidOfAgeResponse.ProtoReflect.Descriptor instead.
+func (*SaidOfAgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *SaidOfAgeResponse) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type UnsayAgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	About         uint64                 `protobuf:"varint,1,opt,name=about,proto3" json:"about,omitempty"` // User number.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnsayAgeRequest) Reset() {
+	*x = UnsayAgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnsayAgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnsayAgeRequest) ProtoMessage() {}
+
+func (x *UnsayAgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnsayAgeRequest.ProtoReflect.Descriptor instead.
+func (*UnsayAgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *UnsayAgeRequest) GetAbout() uint64 {
+	if x != nil {
+		return x.About
+	}
+	return 0
+}
+
+type UnsayAgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnsayAgeResponse) Reset() {
+	*x = UnsayAgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnsayAgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnsayAgeResponse) ProtoMessage() {}
+
+func (x *UnsayAgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnsayAgeResponse.ProtoReflect.Descriptor instead.
+func (*UnsayAgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{23}
+}
+
 type TurnAgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -287,7 +1250,7 @@ type TurnAgeRequest struct {
 
 func (x *TurnAgeRequest) Reset() {
 	*x = TurnAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -299,7 +1262,7 @@ func (x *TurnAgeRequest) String() string {
 func (*TurnAgeRequest) ProtoMessage() {}
 
 func (x *TurnAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[4]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +1275,7 @@ func (x *TurnAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnAgeRequest.ProtoReflect.Descriptor instead.
 func (*TurnAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{24}
 }
 
 type TurnAgeResponse struct {
@@ -323,7 +1286,7 @@ type TurnAgeResponse struct {
 
 func (x *TurnAgeResponse) Reset() {
 	*x = TurnAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +1298,7 @@ func (x *TurnAgeResponse) String() string {
 func (*TurnAgeResponse) ProtoMessage() {}
 
 func (x *TurnAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[5]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +1311,7 @@ func (x *TurnAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnAgeResponse.ProtoReflect.Descriptor instead.
 func (*TurnAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{25}
 }
 
 type RefuseDeviceRequest struct {
@@ -361,7 +1324,7 @@ type RefuseDeviceRequest struct {
 
 func (x *RefuseDeviceRequest) Reset() {
 	*x = RefuseDeviceRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -373,7 +1336,7 @@ func (x *RefuseDeviceRequest) String() string {
 func (*RefuseDeviceRequest) ProtoMessage() {}
 
 func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -386,7 +1349,7 @@ func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RefuseDeviceRequest) GetName() string {
@@ -411,7 +1374,7 @@ type RefuseDeviceResponse struct {
 
 func (x *RefuseDeviceResponse) Reset() {
 	*x = RefuseDeviceResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -423,7 +1386,7 @@ func (x *RefuseDeviceResponse) String() string {
 func (*RefuseDeviceResponse) ProtoMessage() {}
 
 func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -436,7 +1399,7 @@ func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{27}
 }
 
 type DeviceRefusalRequest struct {
@@ -448,7 +1411,7 @@ type DeviceRefusalRequest struct {
 
 func (x *DeviceRefusalRequest) Reset() {
 	*x = DeviceRefusalRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +1423,7 @@ func (x *DeviceRefusalRequest) String() string {
 func (*DeviceRefusalRequest) ProtoMessage() {}
 
 func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +1436,7 @@ func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalRequest.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeviceRefusalRequest) GetName() string {
@@ -492,7 +1455,7 @@ type DeviceRefusalResponse struct {
 
 func (x *DeviceRefusalResponse) Reset() {
 	*x = DeviceRefusalResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +1467,7 @@ func (x *DeviceRefusalResponse) String() string {
 func (*DeviceRefusalResponse) ProtoMessage() {}
 
 func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +1480,7 @@ func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalResponse.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeviceRefusalResponse) GetUntil() int64 {
@@ -538,7 +1501,7 @@ type AgeChanged struct {
 
 func (x *AgeChanged) Reset() {
 	*x = AgeChanged{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +1513,7 @@ func (x *AgeChanged) String() string {
 func (*AgeChanged) ProtoMessage() {}
 
 func (x *AgeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +1526,7 @@ func (x *AgeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeChanged.ProtoReflect.Descriptor instead.
 func (*AgeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AgeChanged) GetBand() AgeBand {
@@ -581,14 +1544,16 @@ type Age struct {
 	// the birthday, because the exact day would be the birth date.
 	EndsAt int64 `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
 	// The person is too young. Unix milliseconds: they cannot give another date before this time.
-	RefusedUntil  int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
+	RefusedUntil int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
+	// Whoever runs the server has decided about it. Reports do not freeze the account any more.
+	Checked       bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Age) Reset() {
 	*x = Age{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +1565,7 @@ func (x *Age) String() string {
 func (*Age) ProtoMessage() {}
 
 func (x *Age) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +1578,7 @@ func (x *Age) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Age.ProtoReflect.Descriptor instead.
 func (*Age) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Age) GetBand() AgeBand {
@@ -637,6 +1602,13 @@ func (x *Age) GetRefusedUntil() int64 {
 	return 0
 }
 
+func (x *Age) GetChecked() bool {
+	if x != nil {
+		return x.Checked
+	}
+	return false
+}
+
 // An AgeRefusal belongs to a device. It does not say who has used the device.
 type AgeRefusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -647,7 +1619,7 @@ type AgeRefusal struct {
 
 func (x *AgeRefusal) Reset() {
 	*x = AgeRefusal{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -659,7 +1631,7 @@ func (x *AgeRefusal) String() string {
 func (*AgeRefusal) ProtoMessage() {}
 
 func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -672,7 +1644,7 @@ func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeRefusal.ProtoReflect.Descriptor instead.
 func (*AgeRefusal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AgeRefusal) GetUntil() int64 {
@@ -682,24 +1654,342 @@ func (x *AgeRefusal) GetUntil() int64 {
 	return 0
 }
 
+// An AgeReport is what the user has said about the age of somebody else.
+type AgeReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Empty: somebody has decided about it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeReport) Reset() {
+	*x = AgeReport{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeReport) ProtoMessage() {}
+
+func (x *AgeReport) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeReport.ProtoReflect.Descriptor instead.
+func (*AgeReport) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *AgeReport) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *AgeReport) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *AgeReport) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// An AgeDoubt says who has reported the user. It is not in their export, which would betray these people.
+type AgeDoubt struct {
+	state         protoimpl.MessageState       `protogen:"open.v1"`
+	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"` // Without their reasons, which those who gave them have.
+	Until         int64                        `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`    // When it ends without a decision, in Unix milliseconds.
+	Frozen        bool                         `protobuf:"varint,3,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeDoubt) Reset() {
+	*x = AgeDoubt{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeDoubt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeDoubt) ProtoMessage() {}
+
+func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeDoubt.ProtoReflect.Descriptor instead.
+func (*AgeDoubt) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *AgeDoubt) GetReports() []*AgeReportsResponse_Report {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
+func (x *AgeDoubt) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *AgeDoubt) GetFrozen() bool {
+	if x != nil {
+		return x.Frozen
+	}
+	return false
+}
+
+// A DoubtedPerson is somebody who may be too young.
+type DoubtedPerson struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // Of the first report, in Unix milliseconds.
+	Reports       uint32                 `protobuf:"varint,3,opt,name=reports,proto3" json:"reports,omitempty"`
+	Frozen        bool                   `protobuf:"varint,4,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DoubtedPerson) Reset() {
+	*x = DoubtedPerson{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DoubtedPerson) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DoubtedPerson) ProtoMessage() {}
+
+func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DoubtedPerson.ProtoReflect.Descriptor instead.
+func (*DoubtedPerson) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *DoubtedPerson) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *DoubtedPerson) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *DoubtedPerson) GetReports() uint32 {
+	if x != nil {
+		return x.Reports
+	}
+	return 0
+}
+
+func (x *DoubtedPerson) GetFrozen() bool {
+	if x != nil {
+		return x.Frozen
+	}
+	return false
+}
+
+type AgeReportsResponse_Report struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has made it.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                      // Unix milliseconds.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Close         bool                   `protobuf:"varint,4,opt,name=close,proto3" json:"close,omitempty"` // They are a friend, a contact or the guardian of the person.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeReportsResponse_Report) Reset() {
+	*x = AgeReportsResponse_Report{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeReportsResponse_Report) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeReportsResponse_Report) ProtoMessage() {}
+
+func (x *AgeReportsResponse_Report) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeReportsResponse_Report.ProtoReflect.Descriptor instead.
+func (*AgeReportsResponse_Report) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9, 0}
+}
+
+func (x *AgeReportsResponse_Report) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *AgeReportsResponse_Report) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *AgeReportsResponse_Report) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AgeReportsResponse_Report) GetClose() bool {
+	if x != nil {
+		return x.Close
+	}
+	return false
+}
+
 var File_actors_feature_ages_ages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"Q\n" +
+	"\x1eactors/feature/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"k\n" +
 	"\x11DeclareAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1d\n" +
 	"\n" +
-	"birth_date\x18\x02 \x01(\tR\tbirthDate\"_\n" +
+	"birth_date\x18\x02 \x01(\tR\tbirthDate\x12\x18\n" +
+	"\acountry\x18\x03 \x01(\tR\acountry\"_\n" +
 	"\x12DeclareAgeResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x02 \x01(\x03R\frefusedUntil\"\x0f\n" +
-	"\rGetAgeRequest\"q\n" +
+	"\rGetAgeRequest\"\xb9\x01\n" +
 	"\x0eGetAgeResponse\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12$\n" +
 	"\x04band\x18\x02 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
-	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\"\x10\n" +
+	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12#\n" +
+	"\rcountry_asked\x18\x04 \x01(\bR\fcountryAsked\x12!\n" +
+	"\ffrozen_until\x18\x05 \x01(\x03R\vfrozenUntil\"b\n" +
+	"\x10ReportAgeRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x13\n" +
+	"\x11ReportAgeResponse\"B\n" +
+	"\x12ListDoubtedRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"]\n" +
+	"\x13ListDoubtedResponse\x12.\n" +
+	"\x06people\x18\x01 \x03(\v2\x16.kith.v1.DoubtedPersonR\x06people\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\",\n" +
+	"\x11AgeReportsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x96\x02\n" +
+	"\x12AgeReportsResponse\x12$\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x18\n" +
+	"\achecked\x18\x02 \x01(\bR\achecked\x12!\n" +
+	"\ffrozen_until\x18\x03 \x01(\x03R\vfrozenUntil\x12<\n" +
+	"\areports\x18\x04 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x1a_\n" +
+	"\x06Report\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05close\x18\x04 \x01(\bR\x05close\"\x9a\x01\n" +
+	"\x11CorrectAgeRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1d\n" +
+	"\n" +
+	"birth_date\x18\x03 \x01(\tR\tbirthDate\x12\x18\n" +
+	"\acountry\x18\x04 \x01(\tR\acountry\x12\x14\n" +
+	"\x05erase\x18\x05 \x01(\bR\x05erase\":\n" +
+	"\x12CorrectAgeResponse\x12$\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\"R\n" +
+	"\x18DismissAgeReportsRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x1b\n" +
+	"\x19DismissAgeReportsResponse\"*\n" +
+	"\x0fDoubtAgeRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x12\n" +
+	"\x10DoubtAgeResponse\"\x14\n" +
+	"\x12EndAgeDoubtRequest\"\x15\n" +
+	"\x13EndAgeDoubtResponse\"Y\n" +
+	"\x13FileAgeDoubtRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12.\n" +
+	"\x06person\x18\x02 \x01(\v2\x16.kith.v1.DoubtedPersonR\x06person\"\x16\n" +
+	"\x14FileAgeDoubtResponse\"A\n" +
+	"\x10SaidOfAgeRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05about\x18\x02 \x01(\x04R\x05about\"+\n" +
+	"\x11SaidOfAgeResponse\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"'\n" +
+	"\x0fUnsayAgeRequest\x12\x14\n" +
+	"\x05about\x18\x01 \x01(\x04R\x05about\"\x12\n" +
+	"\x10UnsayAgeResponse\"\x10\n" +
 	"\x0eTurnAgeRequest\"\x11\n" +
 	"\x0fTurnAgeResponse\"?\n" +
 	"\x13RefuseDeviceRequest\x12\x12\n" +
@@ -712,24 +2002,50 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"?\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xa1\x01\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xbb\x01\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
-	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
+	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12\x18\n" +
+	"\achecked\x18\x04 \x01(\bR\achecked:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until*Y\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbc\x01\n" +
+	"\tAgeReport\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason:n\x9a\xb5\x18j\b\xd2\x01\x1a3to tell the operator that somebody may be too young*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0fage_report_lifer\x02at\"\xd0\x01\n" +
+	"\bAgeDoubt\x12<\n" +
+	"\areports\x18\x01 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
+	"\x06frozen\x18\x03 \x01(\bR\x06frozen:X\x9a\xb5\x18T\b\xd3\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01X\x01\"\xcd\x01\n" +
+	"\rDoubtedPerson\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
+	"\areports\x18\x03 \x01(\rR\areports\x12\x16\n" +
+	"\x06frozen\x18\x04 \x01(\bR\x06frozen:[\x9a\xb5\x18W\b\xd4\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01J\x01\x03X\x01*Y\n" +
 	"\aAgeBand\x12\x0f\n" +
 	"\vAGE_UNKNOWN\x10\x00\x12\f\n" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\xa8\x03\n" +
+	"\x05ADULT\x10\x042\x85\n" +
+	"\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12E\n" +
-	"\x03Get\x12\x16.kith.v1.GetAgeRequest\x1a\x17.kith.v1.GetAgeResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12E\n" +
+	"\x03Get\x12\x16.kith.v1.GetAgeRequest\x1a\x17.kith.v1.GetAgeResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12I\n" +
+	"\x06Report\x12\x19.kith.v1.ReportAgeRequest\x1a\x1a.kith.v1.ReportAgeResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
+	"\aDoubted\x12\x1b.kith.v1.ListDoubtedRequest\x1a\x1c.kith.v1.ListDoubtedResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12\\\n" +
+	"\aReports\x12\x1a.kith.v1.AgeReportsRequest\x1a\x1b.kith.v1.AgeReportsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12[\n" +
+	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12i\n" +
+	"\aDismiss\x12!.kith.v1.DismissAgeReportsRequest\x1a\".kith.v1.DismissAgeReportsResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12H\n" +
+	"\x05Doubt\x12\x18.kith.v1.DoubtAgeRequest\x1a\x19.kith.v1.DoubtAgeResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12S\n" +
+	"\bEndDoubt\x12\x1b.kith.v1.EndAgeDoubtRequest\x1a\x1c.kith.v1.EndAgeDoubtResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
+	"\x04File\x12\x1c.kith.v1.FileAgeDoubtRequest\x1a\x1d.kith.v1.FileAgeDoubtResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12U\n" +
+	"\x04Said\x12\x19.kith.v1.SaidOfAgeRequest\x1a\x1a.kith.v1.SaidOfAgeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12J\n" +
+	"\x05Unsay\x12\x18.kith.v1.UnsayAgeRequest\x1a\x19.kith.v1.UnsayAgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12E\n" +
 	"\x04Turn\x12\x17.kith.v1.TurnAgeRequest\x1a\x18.kith.v1.TurnAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12]\n" +
 	"\fRefuseDevice\x12\x1c.kith.v1.RefuseDeviceRequest\x1a\x1d.kith.v1.RefuseDeviceResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12c\n" +
@@ -748,43 +2064,93 @@ func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_actors_feature_ages_ages_proto_goTypes = []any{
-	(AgeBand)(0),                  // 0: kith.v1.AgeBand
-	(*DeclareAgeRequest)(nil),     // 1: kith.v1.DeclareAgeRequest
-	(*DeclareAgeResponse)(nil),    // 2: kith.v1.DeclareAgeResponse
-	(*GetAgeRequest)(nil),         // 3: kith.v1.GetAgeRequest
-	(*GetAgeResponse)(nil),        // 4: kith.v1.GetAgeResponse
-	(*TurnAgeRequest)(nil),        // 5: kith.v1.TurnAgeRequest
-	(*TurnAgeResponse)(nil),       // 6: kith.v1.TurnAgeResponse
-	(*RefuseDeviceRequest)(nil),   // 7: kith.v1.RefuseDeviceRequest
-	(*RefuseDeviceResponse)(nil),  // 8: kith.v1.RefuseDeviceResponse
-	(*DeviceRefusalRequest)(nil),  // 9: kith.v1.DeviceRefusalRequest
-	(*DeviceRefusalResponse)(nil), // 10: kith.v1.DeviceRefusalResponse
-	(*AgeChanged)(nil),            // 11: kith.v1.AgeChanged
-	(*Age)(nil),                   // 12: kith.v1.Age
-	(*AgeRefusal)(nil),            // 13: kith.v1.AgeRefusal
+	(AgeBand)(0),                      // 0: kith.v1.AgeBand
+	(*DeclareAgeRequest)(nil),         // 1: kith.v1.DeclareAgeRequest
+	(*DeclareAgeResponse)(nil),        // 2: kith.v1.DeclareAgeResponse
+	(*GetAgeRequest)(nil),             // 3: kith.v1.GetAgeRequest
+	(*GetAgeResponse)(nil),            // 4: kith.v1.GetAgeResponse
+	(*ReportAgeRequest)(nil),          // 5: kith.v1.ReportAgeRequest
+	(*ReportAgeResponse)(nil),         // 6: kith.v1.ReportAgeResponse
+	(*ListDoubtedRequest)(nil),        // 7: kith.v1.ListDoubtedRequest
+	(*ListDoubtedResponse)(nil),       // 8: kith.v1.ListDoubtedResponse
+	(*AgeReportsRequest)(nil),         // 9: kith.v1.AgeReportsRequest
+	(*AgeReportsResponse)(nil),        // 10: kith.v1.AgeReportsResponse
+	(*CorrectAgeRequest)(nil),         // 11: kith.v1.CorrectAgeRequest
+	(*CorrectAgeResponse)(nil),        // 12: kith.v1.CorrectAgeResponse
+	(*DismissAgeReportsRequest)(nil),  // 13: kith.v1.DismissAgeReportsRequest
+	(*DismissAgeReportsResponse)(nil), // 14: kith.v1.DismissAgeReportsResponse
+	(*DoubtAgeRequest)(nil),           // 15: kith.v1.DoubtAgeRequest
+	(*DoubtAgeResponse)(nil),          // 16: kith.v1.DoubtAgeResponse
+	(*EndAgeDoubtRequest)(nil),        // 17: kith.v1.EndAgeDoubtRequest
+	(*EndAgeDoubtResponse)(nil),       // 18: kith.v1.EndAgeDoubtResponse
+	(*FileAgeDoubtRequest)(nil),       // 19: kith.v1.FileAgeDoubtRequest
+	(*FileAgeDoubtResponse)(nil),      // 20: kith.v1.FileAgeDoubtResponse
+	(*SaidOfAgeRequest)(nil),          // 21: kith.v1.SaidOfAgeRequest
+	(*SaidOfAgeResponse)(nil),         // 22: kith.v1.SaidOfAgeResponse
+	(*UnsayAgeRequest)(nil),           // 23: kith.v1.UnsayAgeRequest
+	(*UnsayAgeResponse)(nil),          // 24: kith.v1.UnsayAgeResponse
+	(*TurnAgeRequest)(nil),            // 25: kith.v1.TurnAgeRequest
+	(*TurnAgeResponse)(nil),           // 26: kith.v1.TurnAgeResponse
+	(*RefuseDeviceRequest)(nil),       // 27: kith.v1.RefuseDeviceRequest
+	(*RefuseDeviceResponse)(nil),      // 28: kith.v1.RefuseDeviceResponse
+	(*DeviceRefusalRequest)(nil),      // 29: kith.v1.DeviceRefusalRequest
+	(*DeviceRefusalResponse)(nil),     // 30: kith.v1.DeviceRefusalResponse
+	(*AgeChanged)(nil),                // 31: kith.v1.AgeChanged
+	(*Age)(nil),                       // 32: kith.v1.Age
+	(*AgeRefusal)(nil),                // 33: kith.v1.AgeRefusal
+	(*AgeReport)(nil),                 // 34: kith.v1.AgeReport
+	(*AgeDoubt)(nil),                  // 35: kith.v1.AgeDoubt
+	(*DoubtedPerson)(nil),             // 36: kith.v1.DoubtedPerson
+	(*AgeReportsResponse_Report)(nil), // 37: kith.v1.AgeReportsResponse.Report
 }
 var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
-	0,  // 2: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
-	0,  // 3: kith.v1.Age.band:type_name -> kith.v1.AgeBand
-	1,  // 4: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
-	3,  // 5: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
-	5,  // 6: kith.v1.Ages.Turn:input_type -> kith.v1.TurnAgeRequest
-	7,  // 7: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
-	9,  // 8: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
-	2,  // 9: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
-	4,  // 10: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
-	6,  // 11: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
-	8,  // 12: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
-	10, // 13: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
-	9,  // [9:14] is the sub-list for method output_type
-	4,  // [4:9] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	36, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
+	0,  // 3: kith.v1.AgeReportsResponse.band:type_name -> kith.v1.AgeBand
+	37, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	0,  // 5: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
+	36, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
+	0,  // 7: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
+	0,  // 8: kith.v1.Age.band:type_name -> kith.v1.AgeBand
+	37, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	1,  // 10: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
+	3,  // 11: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
+	5,  // 12: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
+	7,  // 13: kith.v1.Ages.Doubted:input_type -> kith.v1.ListDoubtedRequest
+	9,  // 14: kith.v1.Ages.Reports:input_type -> kith.v1.AgeReportsRequest
+	11, // 15: kith.v1.Ages.Correct:input_type -> kith.v1.CorrectAgeRequest
+	13, // 16: kith.v1.Ages.Dismiss:input_type -> kith.v1.DismissAgeReportsRequest
+	15, // 17: kith.v1.Ages.Doubt:input_type -> kith.v1.DoubtAgeRequest
+	17, // 18: kith.v1.Ages.EndDoubt:input_type -> kith.v1.EndAgeDoubtRequest
+	19, // 19: kith.v1.Ages.File:input_type -> kith.v1.FileAgeDoubtRequest
+	21, // 20: kith.v1.Ages.Said:input_type -> kith.v1.SaidOfAgeRequest
+	23, // 21: kith.v1.Ages.Unsay:input_type -> kith.v1.UnsayAgeRequest
+	25, // 22: kith.v1.Ages.Turn:input_type -> kith.v1.TurnAgeRequest
+	27, // 23: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
+	29, // 24: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
+	2,  // 25: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
+	4,  // 26: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
+	6,  // 27: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
+	8,  // 28: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
+	10, // 29: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
+	12, // 30: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
+	14, // 31: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
+	16, // 32: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
+	18, // 33: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
+	20, // 34: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
+	22, // 35: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
+	24, // 36: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
+	26, // 37: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
+	28, // 38: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
+	30, // 39: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
+	25, // [25:40] is the sub-list for method output_type
+	10, // [10:25] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_ages_ages_proto_init() }
@@ -799,7 +2165,7 @@ func file_actors_feature_ages_ages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

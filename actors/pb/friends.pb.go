@@ -85,7 +85,7 @@ func (x DecideFriendRequest_Decision) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DecideFriendRequest_Decision.Descriptor instead.
 func (DecideFriendRequest_Decision) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type FriendChanged_State int32
@@ -140,7 +140,7 @@ func (x FriendChanged_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendChanged_State.Descriptor instead.
 func (FriendChanged_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type FriendRules_Rule int32
@@ -198,7 +198,7 @@ func (x FriendRules_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendRules_Rule.Descriptor instead.
 func (FriendRules_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type FriendRulesRequest struct {
@@ -915,6 +915,110 @@ func (*RemoveFriendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{14}
 }
 
+type TagFriendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Starred       bool                   `protobuf:"varint,3,opt,name=starred,proto3" json:"starred,omitempty"`
+	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"` // At most 10, each of at most 32 characters: "family".
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TagFriendRequest) Reset() {
+	*x = TagFriendRequest{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TagFriendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TagFriendRequest) ProtoMessage() {}
+
+func (x *TagFriendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TagFriendRequest.ProtoReflect.Descriptor instead.
+func (*TagFriendRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TagFriendRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *TagFriendRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *TagFriendRequest) GetStarred() bool {
+	if x != nil {
+		return x.Starred
+	}
+	return false
+}
+
+func (x *TagFriendRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+type TagFriendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TagFriendResponse) Reset() {
+	*x = TagFriendResponse{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TagFriendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TagFriendResponse) ProtoMessage() {}
+
+func (x *TagFriendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TagFriendResponse.ProtoReflect.Descriptor instead.
+func (*TagFriendResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{16}
+}
+
 type ListFriendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
@@ -925,7 +1029,7 @@ type ListFriendsRequest struct {
 
 func (x *ListFriendsRequest) Reset() {
 	*x = ListFriendsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +1041,7 @@ func (x *ListFriendsRequest) String() string {
 func (*ListFriendsRequest) ProtoMessage() {}
 
 func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +1054,7 @@ func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListFriendsRequest) GetCursor() string {
@@ -977,7 +1081,7 @@ type ListFriendsResponse struct {
 
 func (x *ListFriendsResponse) Reset() {
 	*x = ListFriendsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -989,7 +1093,7 @@ func (x *ListFriendsResponse) String() string {
 func (*ListFriendsResponse) ProtoMessage() {}
 
 func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1002,7 +1106,7 @@ func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListFriendsResponse) GetFriends() []*Friend {
@@ -1029,7 +1133,7 @@ type ListFriendRequestsRequest struct {
 
 func (x *ListFriendRequestsRequest) Reset() {
 	*x = ListFriendRequestsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1145,7 @@ func (x *ListFriendRequestsRequest) String() string {
 func (*ListFriendRequestsRequest) ProtoMessage() {}
 
 func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1158,7 @@ func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListFriendRequestsRequest) GetCursor() string {
@@ -1081,7 +1185,7 @@ type ListFriendRequestsResponse struct {
 
 func (x *ListFriendRequestsResponse) Reset() {
 	*x = ListFriendRequestsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1197,7 @@ func (x *ListFriendRequestsResponse) String() string {
 func (*ListFriendRequestsResponse) ProtoMessage() {}
 
 func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1210,7 @@ func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListFriendRequestsResponse) GetRequests() []*PendingFriend {
@@ -1134,7 +1238,7 @@ type KnockFriendRequest struct {
 
 func (x *KnockFriendRequest) Reset() {
 	*x = KnockFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1250,7 @@ func (x *KnockFriendRequest) String() string {
 func (*KnockFriendRequest) ProtoMessage() {}
 
 func (x *KnockFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1263,7 @@ func (x *KnockFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnockFriendRequest.ProtoReflect.Descriptor instead.
 func (*KnockFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *KnockFriendRequest) GetUserId() string {
@@ -1196,7 +1300,7 @@ type KnockFriendResponse struct {
 
 func (x *KnockFriendResponse) Reset() {
 	*x = KnockFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1312,7 @@ func (x *KnockFriendResponse) String() string {
 func (*KnockFriendResponse) ProtoMessage() {}
 
 func (x *KnockFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1325,7 @@ func (x *KnockFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnockFriendResponse.ProtoReflect.Descriptor instead.
 func (*KnockFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *KnockFriendResponse) GetWrong() bool {
@@ -1271,7 +1375,7 @@ type DecideFriendRequest struct {
 
 func (x *DecideFriendRequest) Reset() {
 	*x = DecideFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1387,7 @@ func (x *DecideFriendRequest) String() string {
 func (*DecideFriendRequest) ProtoMessage() {}
 
 func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1400,7 @@ func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendRequest.ProtoReflect.Descriptor instead.
 func (*DecideFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DecideFriendRequest) GetBy() string {
@@ -1335,7 +1439,7 @@ type DecideFriendResponse struct {
 
 func (x *DecideFriendResponse) Reset() {
 	*x = DecideFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1451,7 @@ func (x *DecideFriendResponse) String() string {
 func (*DecideFriendResponse) ProtoMessage() {}
 
 func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1464,7 @@ func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendResponse.ProtoReflect.Descriptor instead.
 func (*DecideFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
 }
 
 type FriendToldRequest struct {
@@ -1375,7 +1479,7 @@ type FriendToldRequest struct {
 
 func (x *FriendToldRequest) Reset() {
 	*x = FriendToldRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1491,7 @@ func (x *FriendToldRequest) String() string {
 func (*FriendToldRequest) ProtoMessage() {}
 
 func (x *FriendToldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1504,7 @@ func (x *FriendToldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendToldRequest.ProtoReflect.Descriptor instead.
 func (*FriendToldRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FriendToldRequest) GetUserId() string {
@@ -1439,7 +1543,7 @@ type FriendToldResponse struct {
 
 func (x *FriendToldResponse) Reset() {
 	*x = FriendToldResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1555,7 @@ func (x *FriendToldResponse) String() string {
 func (*FriendToldResponse) ProtoMessage() {}
 
 func (x *FriendToldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1568,7 @@ func (x *FriendToldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendToldResponse.ProtoReflect.Descriptor instead.
 func (*FriendToldResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
 }
 
 type EndFriendRequest struct {
@@ -1476,7 +1580,7 @@ type EndFriendRequest struct {
 
 func (x *EndFriendRequest) Reset() {
 	*x = EndFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1592,7 @@ func (x *EndFriendRequest) String() string {
 func (*EndFriendRequest) ProtoMessage() {}
 
 func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1605,7 @@ func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndFriendRequest.ProtoReflect.Descriptor instead.
 func (*EndFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EndFriendRequest) GetUser() uint64 {
@@ -1519,7 +1623,7 @@ type EndFriendResponse struct {
 
 func (x *EndFriendResponse) Reset() {
 	*x = EndFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1635,7 @@ func (x *EndFriendResponse) String() string {
 func (*EndFriendResponse) ProtoMessage() {}
 
 func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1648,7 @@ func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndFriendResponse.ProtoReflect.Descriptor instead.
 func (*EndFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
 }
 
 // FriendChanged tells the user's devices what somebody is to them now.
@@ -1558,7 +1662,7 @@ type FriendChanged struct {
 
 func (x *FriendChanged) Reset() {
 	*x = FriendChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1674,7 @@ func (x *FriendChanged) String() string {
 func (*FriendChanged) ProtoMessage() {}
 
 func (x *FriendChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1687,7 @@ func (x *FriendChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendChanged.ProtoReflect.Descriptor instead.
 func (*FriendChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *FriendChanged) GetUserId() string {
@@ -1609,7 +1713,7 @@ type FriendRulesChanged struct {
 
 func (x *FriendRulesChanged) Reset() {
 	*x = FriendRulesChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1725,7 @@ func (x *FriendRulesChanged) String() string {
 func (*FriendRulesChanged) ProtoMessage() {}
 
 func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1738,52 @@ func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesChanged.ProtoReflect.Descriptor instead.
 func (*FriendRulesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
+}
+
+// FriendTagged tells the user's devices that a friend has another star or other tags: List returns them.
+type FriendTagged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FriendTagged) Reset() {
+	*x = FriendTagged{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FriendTagged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FriendTagged) ProtoMessage() {}
+
+func (x *FriendTagged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FriendTagged.ProtoReflect.Descriptor instead.
+func (*FriendTagged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *FriendTagged) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
 }
 
 // FriendRules say how others can become friends of the user.
@@ -1649,7 +1798,7 @@ type FriendRules struct {
 
 func (x *FriendRules) Reset() {
 	*x = FriendRules{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1661,7 +1810,7 @@ func (x *FriendRules) String() string {
 func (*FriendRules) ProtoMessage() {}
 
 func (x *FriendRules) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1674,7 +1823,7 @@ func (x *FriendRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules.ProtoReflect.Descriptor instead.
 func (*FriendRules) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FriendRules) GetRule() FriendRules_Rule {
@@ -1713,7 +1862,7 @@ type PendingFriend struct {
 
 func (x *PendingFriend) Reset() {
 	*x = PendingFriend{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1874,7 @@ func (x *PendingFriend) String() string {
 func (*PendingFriend) ProtoMessage() {}
 
 func (x *PendingFriend) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1887,7 @@ func (x *PendingFriend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFriend.ProtoReflect.Descriptor instead.
 func (*PendingFriend) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PendingFriend) GetUserId() string {
@@ -1793,7 +1942,7 @@ type FriendAttempts struct {
 
 func (x *FriendAttempts) Reset() {
 	*x = FriendAttempts{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1954,7 @@ func (x *FriendAttempts) String() string {
 func (*FriendAttempts) ProtoMessage() {}
 
 func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1967,7 @@ func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts.ProtoReflect.Descriptor instead.
 func (*FriendAttempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FriendAttempts) GetAttempts() []*FriendAttempts_Attempt {
@@ -1843,7 +1992,7 @@ type FriendSide struct {
 
 func (x *FriendSide) Reset() {
 	*x = FriendSide{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2004,7 @@ func (x *FriendSide) String() string {
 func (*FriendSide) ProtoMessage() {}
 
 func (x *FriendSide) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2017,7 @@ func (x *FriendSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendSide.ProtoReflect.Descriptor instead.
 func (*FriendSide) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FriendSide) GetUserId() string {
@@ -1916,7 +2065,7 @@ type FriendRules_Question struct {
 
 func (x *FriendRules_Question) Reset() {
 	*x = FriendRules_Question{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1928,7 +2077,7 @@ func (x *FriendRules_Question) String() string {
 func (*FriendRules_Question) ProtoMessage() {}
 
 func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1941,7 +2090,7 @@ func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules_Question.ProtoReflect.Descriptor instead.
 func (*FriendRules_Question) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32, 0}
 }
 
 func (x *FriendRules_Question) GetText() string {
@@ -1969,7 +2118,7 @@ type FriendAttempts_Attempt struct {
 
 func (x *FriendAttempts_Attempt) Reset() {
 	*x = FriendAttempts_Attempt{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2130,7 @@ func (x *FriendAttempts_Attempt) String() string {
 func (*FriendAttempts_Attempt) ProtoMessage() {}
 
 func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2143,7 @@ func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts_Attempt.ProtoReflect.Descriptor instead.
 func (*FriendAttempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
 }
 
 func (x *FriendAttempts_Attempt) GetUser() uint64 {
@@ -2064,7 +2213,14 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x16\n" +
-	"\x14RemoveFriendResponse\"B\n" +
+	"\x14RemoveFriendResponse\"x\n" +
+	"\x10TagFriendRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x18\n" +
+	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
+	"\x04tags\x18\x04 \x03(\tR\x04tags\"\x13\n" +
+	"\x11TagFriendResponse\"B\n" +
 	"\x12ListFriendsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"X\n" +
@@ -2124,7 +2280,9 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\bASKS_YOU\x10\x03\x12\n" +
 	"\n" +
 	"\x06FRIEND\x10\x04:\v\x92\xb5\x18\a\b\x80\x02\x10\x02\x18\x01\"!\n" +
-	"\x12FriendRulesChanged:\v\x92\xb5\x18\a\b\x81\x02\x10\x02\x18\x01\"\xf2\x02\n" +
+	"\x12FriendRulesChanged:\v\x92\xb5\x18\a\b\x81\x02\x10\x02\x18\x01\"4\n" +
+	"\fFriendTagged\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x82\x02\x10\x02\x18\x01\"\xf2\x02\n" +
 	"\vFriendRules\x12-\n" +
 	"\x04rule\x18\x01 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x12;\n" +
 	"\tquestions\x18\x02 \x03(\v2\x1d.kith.v1.FriendRules.QuestionR\tquestions\x12\x0e\n" +
@@ -2162,7 +2320,7 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\xcd\b\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\x95\t\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12U\n" +
 	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12F\n" +
@@ -2173,7 +2331,8 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\bWithdraw\x12\x1e.kith.v1.WithdrawFriendRequest\x1a\x1f.kith.v1.WithdrawFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Q\n" +
 	"\x06Remove\x12\x1c.kith.v1.RemoveFriendRequest\x1a\x1d.kith.v1.RemoveFriendResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12N\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12F\n" +
+	"\x03Tag\x12\x19.kith.v1.TagFriendRequest\x1a\x1a.kith.v1.TagFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListFriendsRequest\x1a\x1c.kith.v1.ListFriendsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
 	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\x05Knock\x12\x1b.kith.v1.KnockFriendRequest\x1a\x1c.kith.v1.KnockFriendResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
@@ -2197,7 +2356,7 @@ func file_actors_feature_friends_friends_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_friends_friends_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(DecideFriendRequest_Decision)(0),  // 0: kith.v1.DecideFriendRequest.Decision
 	(FriendChanged_State)(0),           // 1: kith.v1.FriendChanged.State
@@ -2217,42 +2376,45 @@ var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(*WithdrawFriendResponse)(nil),     // 15: kith.v1.WithdrawFriendResponse
 	(*RemoveFriendRequest)(nil),        // 16: kith.v1.RemoveFriendRequest
 	(*RemoveFriendResponse)(nil),       // 17: kith.v1.RemoveFriendResponse
-	(*ListFriendsRequest)(nil),         // 18: kith.v1.ListFriendsRequest
-	(*ListFriendsResponse)(nil),        // 19: kith.v1.ListFriendsResponse
-	(*ListFriendRequestsRequest)(nil),  // 20: kith.v1.ListFriendRequestsRequest
-	(*ListFriendRequestsResponse)(nil), // 21: kith.v1.ListFriendRequestsResponse
-	(*KnockFriendRequest)(nil),         // 22: kith.v1.KnockFriendRequest
-	(*KnockFriendResponse)(nil),        // 23: kith.v1.KnockFriendResponse
-	(*DecideFriendRequest)(nil),        // 24: kith.v1.DecideFriendRequest
-	(*DecideFriendResponse)(nil),       // 25: kith.v1.DecideFriendResponse
-	(*FriendToldRequest)(nil),          // 26: kith.v1.FriendToldRequest
-	(*FriendToldResponse)(nil),         // 27: kith.v1.FriendToldResponse
-	(*EndFriendRequest)(nil),           // 28: kith.v1.EndFriendRequest
-	(*EndFriendResponse)(nil),          // 29: kith.v1.EndFriendResponse
-	(*FriendChanged)(nil),              // 30: kith.v1.FriendChanged
-	(*FriendRulesChanged)(nil),         // 31: kith.v1.FriendRulesChanged
-	(*FriendRules)(nil),                // 32: kith.v1.FriendRules
-	(*PendingFriend)(nil),              // 33: kith.v1.PendingFriend
-	(*FriendAttempts)(nil),             // 34: kith.v1.FriendAttempts
-	(*FriendSide)(nil),                 // 35: kith.v1.FriendSide
-	(*FriendRules_Question)(nil),       // 36: kith.v1.FriendRules.Question
-	(*FriendAttempts_Attempt)(nil),     // 37: kith.v1.FriendAttempts.Attempt
-	(*Friend)(nil),                     // 38: kith.v1.Friend
+	(*TagFriendRequest)(nil),           // 18: kith.v1.TagFriendRequest
+	(*TagFriendResponse)(nil),          // 19: kith.v1.TagFriendResponse
+	(*ListFriendsRequest)(nil),         // 20: kith.v1.ListFriendsRequest
+	(*ListFriendsResponse)(nil),        // 21: kith.v1.ListFriendsResponse
+	(*ListFriendRequestsRequest)(nil),  // 22: kith.v1.ListFriendRequestsRequest
+	(*ListFriendRequestsResponse)(nil), // 23: kith.v1.ListFriendRequestsResponse
+	(*KnockFriendRequest)(nil),         // 24: kith.v1.KnockFriendRequest
+	(*KnockFriendResponse)(nil),        // 25: kith.v1.KnockFriendResponse
+	(*DecideFriendRequest)(nil),        // 26: kith.v1.DecideFriendRequest
+	(*DecideFriendResponse)(nil),       // 27: kith.v1.DecideFriendResponse
+	(*FriendToldRequest)(nil),          // 28: kith.v1.FriendToldRequest
+	(*FriendToldResponse)(nil),         // 29: kith.v1.FriendToldResponse
+	(*EndFriendRequest)(nil),           // 30: kith.v1.EndFriendRequest
+	(*EndFriendResponse)(nil),          // 31: kith.v1.EndFriendResponse
+	(*FriendChanged)(nil),              // 32: kith.v1.FriendChanged
+	(*FriendRulesChanged)(nil),         // 33: kith.v1.FriendRulesChanged
+	(*FriendTagged)(nil),               // 34: kith.v1.FriendTagged
+	(*FriendRules)(nil),                // 35: kith.v1.FriendRules
+	(*PendingFriend)(nil),              // 36: kith.v1.PendingFriend
+	(*FriendAttempts)(nil),             // 37: kith.v1.FriendAttempts
+	(*FriendSide)(nil),                 // 38: kith.v1.FriendSide
+	(*FriendRules_Question)(nil),       // 39: kith.v1.FriendRules.Question
+	(*FriendAttempts_Attempt)(nil),     // 40: kith.v1.FriendAttempts.Attempt
+	(*Friend)(nil),                     // 41: kith.v1.Friend
 }
 var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.FriendRulesResponse.rule:type_name -> kith.v1.FriendRules.Rule
 	2,  // 1: kith.v1.SetFriendRulesRequest.rule:type_name -> kith.v1.FriendRules.Rule
 	6,  // 2: kith.v1.SetFriendRulesRequest.questions:type_name -> kith.v1.FriendQuestion
-	38, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
-	33, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
+	41, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
+	36, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
 	0,  // 5: kith.v1.DecideFriendRequest.decision:type_name -> kith.v1.DecideFriendRequest.Decision
-	33, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
+	36, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 7: kith.v1.FriendToldRequest.state:type_name -> kith.v1.FriendChanged.State
-	33, // 8: kith.v1.FriendToldRequest.request:type_name -> kith.v1.PendingFriend
+	36, // 8: kith.v1.FriendToldRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 9: kith.v1.FriendChanged.state:type_name -> kith.v1.FriendChanged.State
 	2,  // 10: kith.v1.FriendRules.rule:type_name -> kith.v1.FriendRules.Rule
-	36, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
-	37, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
+	39, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
+	40, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
 	3,  // 13: kith.v1.Friends.Rules:input_type -> kith.v1.FriendRulesRequest
 	5,  // 14: kith.v1.Friends.SetRules:input_type -> kith.v1.SetFriendRulesRequest
 	8,  // 15: kith.v1.Friends.Ask:input_type -> kith.v1.AskFriendRequest
@@ -2260,27 +2422,29 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	12, // 17: kith.v1.Friends.Decline:input_type -> kith.v1.DeclineFriendRequest
 	14, // 18: kith.v1.Friends.Withdraw:input_type -> kith.v1.WithdrawFriendRequest
 	16, // 19: kith.v1.Friends.Remove:input_type -> kith.v1.RemoveFriendRequest
-	18, // 20: kith.v1.Friends.List:input_type -> kith.v1.ListFriendsRequest
-	20, // 21: kith.v1.Friends.Requests:input_type -> kith.v1.ListFriendRequestsRequest
-	22, // 22: kith.v1.Friends.Knock:input_type -> kith.v1.KnockFriendRequest
-	24, // 23: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
-	26, // 24: kith.v1.Friends.Told:input_type -> kith.v1.FriendToldRequest
-	28, // 25: kith.v1.Friends.End:input_type -> kith.v1.EndFriendRequest
-	4,  // 26: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
-	7,  // 27: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
-	9,  // 28: kith.v1.Friends.Ask:output_type -> kith.v1.AskFriendResponse
-	11, // 29: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
-	13, // 30: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
-	15, // 31: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
-	17, // 32: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
-	19, // 33: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
-	21, // 34: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
-	23, // 35: kith.v1.Friends.Knock:output_type -> kith.v1.KnockFriendResponse
-	25, // 36: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
-	27, // 37: kith.v1.Friends.Told:output_type -> kith.v1.FriendToldResponse
-	29, // 38: kith.v1.Friends.End:output_type -> kith.v1.EndFriendResponse
-	26, // [26:39] is the sub-list for method output_type
-	13, // [13:26] is the sub-list for method input_type
+	18, // 20: kith.v1.Friends.Tag:input_type -> kith.v1.TagFriendRequest
+	20, // 21: kith.v1.Friends.List:input_type -> kith.v1.ListFriendsRequest
+	22, // 22: kith.v1.Friends.Requests:input_type -> kith.v1.ListFriendRequestsRequest
+	24, // 23: kith.v1.Friends.Knock:input_type -> kith.v1.KnockFriendRequest
+	26, // 24: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
+	28, // 25: kith.v1.Friends.Told:input_type -> kith.v1.FriendToldRequest
+	30, // 26: kith.v1.Friends.End:input_type -> kith.v1.EndFriendRequest
+	4,  // 27: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
+	7,  // 28: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
+	9,  // 29: kith.v1.Friends.Ask:output_type -> kith.v1.AskFriendResponse
+	11, // 30: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
+	13, // 31: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
+	15, // 32: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
+	17, // 33: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
+	19, // 34: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
+	21, // 35: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
+	23, // 36: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
+	25, // 37: kith.v1.Friends.Knock:output_type -> kith.v1.KnockFriendResponse
+	27, // 38: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
+	29, // 39: kith.v1.Friends.Told:output_type -> kith.v1.FriendToldResponse
+	31, // 40: kith.v1.Friends.End:output_type -> kith.v1.EndFriendResponse
+	27, // [27:41] is the sub-list for method output_type
+	13, // [13:27] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -2299,7 +2463,7 @@ func file_actors_feature_friends_friends_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_friends_friends_proto_rawDesc), len(file_actors_feature_friends_friends_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   35,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

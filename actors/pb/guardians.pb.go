@@ -871,6 +871,7 @@ type GuardRequest struct {
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	Begins        bool                   `protobuf:"varint,3,opt,name=begins,proto3" json:"begins,omitempty"`
 	Ends          bool                   `protobuf:"varint,4,opt,name=ends,proto3" json:"ends,omitempty"`
+	GuardianId    string                 `protobuf:"bytes,5,opt,name=guardian_id,json=guardianId,proto3" json:"guardian_id,omitempty"` // Empty: the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -931,6 +932,13 @@ func (x *GuardRequest) GetEnds() bool {
 		return x.Ends
 	}
 	return false
+}
+
+func (x *GuardRequest) GetGuardianId() string {
+	if x != nil {
+		return x.GuardianId
+	}
+	return ""
 }
 
 type GuardResponse struct {
@@ -1388,12 +1396,14 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x0eneeds_guardian\x18\x02 \x01(\bR\rneedsGuardian\x12\x1f\n" +
 	"\vuses_device\x18\x03 \x01(\bR\n" +
 	"usesDevice\x12\x12\n" +
-	"\x04full\x18\x04 \x01(\bR\x04full\"o\n" +
+	"\x04full\x18\x04 \x01(\bR\x04full\"\x90\x01\n" +
 	"\fGuardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x16\n" +
 	"\x06begins\x18\x03 \x01(\bR\x06begins\x12\x12\n" +
-	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x0f\n" +
+	"\x04ends\x18\x04 \x01(\bR\x04ends\x12\x1f\n" +
+	"\vguardian_id\x18\x05 \x01(\tR\n" +
+	"guardianId\"\x0f\n" +
 	"\rGuardResponse\"o\n" +
 	"\vWardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x17\n" +

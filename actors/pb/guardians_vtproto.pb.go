@@ -346,6 +346,7 @@ func (m *GuardRequest) CloneVT() *GuardRequest {
 	r.UserId = m.UserId
 	r.Begins = m.Begins
 	r.Ends = m.Ends
+	r.GuardianId = m.GuardianId
 	if rhs := m.Purposes; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1329,6 +1330,13 @@ func (m *GuardRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.GuardianId) > 0 {
+		i -= len(m.GuardianId)
+		copy(dAtA[i:], m.GuardianId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.GuardianId)))
+		i--
+		dAtA[i] = 0x2a
+	}
 	if m.Ends {
 		i--
 		if m.Ends {
@@ -2034,6 +2042,10 @@ func (m *GuardRequest) SizeVT() (n int) {
 	}
 	if m.Ends {
 		n += 2
+	}
+	l = len(m.GuardianId)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4020,6 +4032,38 @@ func (m *GuardRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Ends = bool(v != 0)
+		case 5:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GuardianId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.GuardianId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

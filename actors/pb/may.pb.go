@@ -383,6 +383,8 @@ type Friend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	Starred       bool                   `protobuf:"varint,3,opt,name=starred,proto3" json:"starred,omitempty"`
+	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"` // Sorted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -429,6 +431,20 @@ func (x *Friend) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *Friend) GetStarred() bool {
+	if x != nil {
+		return x.Starred
+	}
+	return false
+}
+
+func (x *Friend) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
 }
 
 // A SavedContact is somebody whom the user knows, with the name that the user gave them. Only
@@ -524,10 +540,12 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\aallowed\x18\x02 \x01(\bR\aallowed:p\x9a\xb5\x18l\b\x99\x01\x1a>to decide who may see what of the user, and who may reach them*\x12privacy/exceptions0\x01@\x01J\x02\a\x03R\x03actR\x04userX\x01\"|\n" +
 	"\rBlockedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:B\x9a\xb5\x18>\b\x9a\x01\x1a\x1fto keep them away from the user*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:B\x9a\xb5\x18>\b\x9a\x01\x1a\x1fto keep them away from the user*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\xc6\x01\n" +
 	"\x06Friend\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\xf3\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
+	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
+	"\x04tags\x18\x04 \x03(\tR\x04tags:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\xf3\x01\n" +
 	"\fSavedContact\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +

@@ -103,6 +103,7 @@ const (
 	SecurityEntry_APP_ACTED          SecurityEntry_What = 9  // A server key has called a method in their name in this hour. detail: the method.
 	SecurityEntry_SUSPENDED          SecurityEntry_What = 10 // detail: the reason.
 	SecurityEntry_REINSTATED         SecurityEntry_What = 11
+	SecurityEntry_AGE_CORRECTED      SecurityEntry_What = 20
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -120,6 +121,7 @@ var (
 		9:  "APP_ACTED",
 		10: "SUSPENDED",
 		11: "REINSTATED",
+		20: "AGE_CORRECTED",
 	}
 	SecurityEntry_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED":   0,
@@ -134,6 +136,7 @@ var (
 		"APP_ACTED":          9,
 		"SUSPENDED":          10,
 		"REINSTATED":         11,
+		"AGE_CORRECTED":      20,
 	}
 )
 
@@ -548,7 +551,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\breset_at\x18\x03 \x01(\x03R\aresetAt\x12\x1f\n" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
-	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x9b\x06\n" +
+	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xae\x06\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -558,7 +561,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xe3\x01\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xf6\x01\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -574,7 +577,8 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tSUSPENDED\x10\n" +
 	"\x12\x0e\n" +
 	"\n" +
-	"REINSTATED\x10\v\"\xba\x01\n" +
+	"REINSTATED\x10\v\x12\x11\n" +
+	"\rAGE_CORRECTED\x10\x14\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

@@ -37,4 +37,5 @@ func (d *driver) guard() {
 	plan("eli", "watch", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 	plan("fay", "tablet", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(40)})
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
+	plan("fay", "tablet", "Ages.Report", &pb.ReportAgeRequest{UserId: "eli", Reason: "They are younger"})
 }

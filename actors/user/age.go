@@ -8,8 +8,11 @@ import (
 	"kith/actors/pb"
 )
 
-// Ages has what is known about the age of the user. Only the feature ages writes it.
-var Ages = entity.OneRow[pb.Age]()
+// What is known about the age of the user, and who doubts it. Only the feature ages writes these.
+var (
+	Ages      = entity.OneRow[pb.Age]()
+	AgeDoubts = entity.OneRow[pb.AgeDoubt]()
+)
 
 // These settings say how old the users of a tenant are.
 var (
@@ -25,7 +28,7 @@ var (
 			"Only their age band is stored. If it is false, nothing is, and the other settings about ages have no effect."})
 	LeastAge = entity.NewCount("least_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
 		In:    map[string]int{"kaliu": 14, "baba": 13},
-		About: "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16."})
+		About: "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
 	AgeRetry = entity.NewSpan("age_retry", 24*time.Hour, entity.Setting[time.Duration]{Least: time.Minute, Most: 30 * 24 * time.Hour,
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )
@@ -56,6 +59,14 @@ func AgeRefused(v entity.Viewer, until int64) int64 {
 	return until
 }
 
+// FrozenUntil returns until when at most the user waits for a check of their age, or 0.
+func FrozenUntil(v entity.Viewer) int64 {
+	if doubt, _ := AgeDoubts.Get(v); doubt.GetFrozen() {
+		return doubt.Until
+	}
+	return 0
+}
+
 // ageRequirement returns what the user's age requires, or 0.
 func ageRequirement(v entity.Viewer) pb.Requirement {
 	if !AskAge.Of(v) {
@@ -68,6 +79,8 @@ func ageRequirement(v entity.Viewer) pb.Requirement {
 		return pb.Requirement_DECLARE_AGE
 	case age.Band != pb.AgeBand_ADULT && BandEnds(age.Band) <= LeastAge.Of(v): // The setting was changed.
 		return pb.Requirement_BE_OLDER
+	case FrozenUntil(v) != 0:
+		return pb.Requirement_HAVE_AGE_CHECKED
 	default:
 		return 0
 	}

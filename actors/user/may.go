@@ -151,6 +151,11 @@ func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
 	return IsFriend(v, other.Caller) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
 }
 
+// IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
+func IsClose(v entity.Viewer, other entity.Caller) bool {
+	return belongs(v, Other{Caller: other}, pb.Audience_CONTACTS) && !HasBlocked(v, other)
+}
+
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
 	g, ok := Guardians.Get(v)
 	return ok && g.UserId == other.User

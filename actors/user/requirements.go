@@ -41,6 +41,8 @@ func Required(v entity.Viewer) string {
 		return "say when you were born before you continue"
 	case pb.Requirement_BE_OLDER:
 		return "you are too young to use this server"
+	case pb.Requirement_HAVE_AGE_CHECKED:
+		return "this account is frozen until the people who run this server have checked your age"
 	case pb.Requirement_ACCEPT_TERMS:
 		return "read and accept the terms of this server before you continue"
 	case pb.Requirement_HAVE_GUARDIAN:

@@ -116,7 +116,7 @@ func (o operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 		return all, entity.Errorf(entity.Invalid, "%s", err)
 	}
 	tenant, _ := o.host.Tenant(name)
-	keys, server := entity.Keys(tenant), entity.Caller{Tenant: tenant}
+	keys, server := entity.Office(tenant), entity.Caller{Tenant: tenant}
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {

@@ -57,22 +57,25 @@ type none = struct{}
 // Questions returns everything that can be asked, by its path.
 func (c *Console) Questions() map[string]httpapi.Question {
 	return map[string]httpapi.Question{
-		"overview":       httpapi.Asks(c.overview),
-		"users":          httpapi.Asks(c.users),
-		"user":           httpapi.Asks(c.user),
-		"user/sign-out":  httpapi.Asks(c.signOut),
-		"user/suspend":   httpapi.Asks(c.suspend),
-		"user/reinstate": httpapi.Asks(c.reinstate),
-		"conversations":  httpapi.Asks(c.conversations),
-		"conversation":   httpapi.Asks(c.conversation),
-		"live":           httpapi.Asks(c.live),
-		"webhooks":       httpapi.Asks(c.webhooks),
-		"webhooks/again": httpapi.Asks(c.sendAgain),
-		"storage":        httpapi.Asks(c.storage),
-		"backups":        httpapi.Asks(c.backups),
-		"log":            listOf("lines", c.Log.Lines),
-		"configuration":  listOf("settings", c.Settings),
-		"mailbox":        listOf("codes", c.Mailbox.Codes),
+		"overview":             httpapi.Asks(c.overview),
+		"users":                httpapi.Asks(c.users),
+		"user":                 httpapi.Asks(c.user),
+		"user/sign-out":        httpapi.Asks(c.signOut),
+		"user/suspend":         httpapi.Asks(c.suspend),
+		"user/reinstate":       httpapi.Asks(c.reinstate),
+		"user/age":             httpapi.Asks(c.correctAge),
+		"user/dismiss-reports": httpapi.Asks(c.dismissReports),
+		"ages":                 httpapi.Asks(c.doubted),
+		"conversations":        httpapi.Asks(c.conversations),
+		"conversation":         httpapi.Asks(c.conversation),
+		"live":                 httpapi.Asks(c.live),
+		"webhooks":             httpapi.Asks(c.webhooks),
+		"webhooks/again":       httpapi.Asks(c.sendAgain),
+		"storage":              httpapi.Asks(c.storage),
+		"backups":              httpapi.Asks(c.backups),
+		"log":                  listOf("lines", c.Log.Lines),
+		"configuration":        listOf("settings", c.Settings),
+		"mailbox":              listOf("codes", c.Mailbox.Codes),
 	}
 }
 
@@ -106,6 +109,7 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
 			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook of " + name + " fails", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
 		}
+		o.Notices = append(o.Notices, tenant{Console: c, name: name, number: number}.ageNotices()...)
 	}
 	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
 	case err != nil: // The rest is needed most when the store is damaged.

@@ -23,6 +23,7 @@ type person struct {
 	Used         time.Time `json:"used,omitzero"` // the day
 	SuspendedFor string    `json:"suspended_for,omitempty"`
 	Devices      []device  `json:"devices,omitzero"` // not in lists
+	Age          *age      `json:"age,omitempty"`    // not in lists
 }
 
 type device struct {
@@ -72,6 +73,9 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 		req.User = found.(*pb.FindNameResponse).UserId
 	}
 	p, err := t.withDevices(req.User)
+	if err == nil {
+		p.Age, err = t.age(p.ID)
+	}
 	if err != nil {
 		return nil, err
 	}

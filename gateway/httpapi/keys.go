@@ -49,7 +49,7 @@ func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant
 		return 0, nil, unknown
 	}
 	from := d.client(x)
-	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.Keys(t), Caller: limit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.Office(t), Caller: limit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
 	}

@@ -72,6 +72,71 @@ story('who is invited to a group by a stranger finds it among the requests, and 
   await until(undefined, () => bob.call('Groups.Get', { conversation_id: choir }).catch(() => undefined));
 });
 
+story('friends get a star and tags, which sort them on every device', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.call('Friends.SetRules', { request_id: 'r', rule: 'AT_ONCE' });
+  const [bob, zoe] = [await world.reader('Bob'), await world.reader('Zoe')];
+  for (const friend of [bob, zoe]) await friend.call('Friends.Ask', { request_id: 'a', user_id: ann.id });
+  await ann.page.getByRole('link', { name: 'People' }).click();
+  const listed = async () => (await ann.page.getByRole('region', { name: 'People' }).getByRole('listitem').allInnerTexts()).map((text) => text.match(/Bob|Zoe/)?.[0]);
+  await until(['Bob', 'Zoe'], listed);
+  await ann.page.getByRole('link', { name: 'Zoe' }).click();
+  await ann.page.getByRole('button', { name: 'Star and tags' }).click();
+  await ann.page.getByRole('switch', { name: 'Starred' }).check();
+  await ann.page.getByRole('textbox', { name: 'New tags' }).fill('choir, family');
+  await ann.page.keyboard.press('Enter');
+  await until(['Zoe', 'Bob'], listed);
+  await until(['choir', 'family'], async () => (await ann.call('Friends.List')).friends.find((f) => f.starred)?.tags);
+  await ann.call('Friends.Tag', { request_id: 't', user_id: bob.id, tags: ['work'] }); // On another device.
+  await ann.page.getByRole('button', { name: 'Friends', exact: true }).click();
+  await ann.page.getByRole('group', { name: 'Tags' }).getByRole('button', { name: 'work' }).click();
+  await until(['Bob'], listed);
+});
+
+story('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
+  const server = await Server.start(...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map((s) => `tenants.demo.policy.${s}`));
+  const pages = [];
+  const open = async (url) => {
+    const page = await shared.browser.newPage({ locale: 'en' });
+    pages.push(page);
+    await page.goto(url);
+    return page;
+  };
+  const born = async (id, years, country) => {
+    const page = await open(`http://127.0.0.1:${server.port}/#token=${server.token(id, id)}`);
+    await page.getByLabel('Date of birth').fill(`${new Date().getFullYear() - years}-01-01`);
+    await page.getByLabel('Where do you live?').selectOption({ label: country });
+    await page.getByRole('button', { name: 'Continue' }).click();
+    return page;
+  };
+  try {
+    await (await born('uwe', 14, 'Germany')).getByRole('heading', { name: 'You are too young for this server' }).waitFor();
+    const [kid, mum] = [await born('kid', 30, 'Spain'), await born('mum', 40, 'Spain')];
+    for (const page of [kid, mum]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
+    await server.call(server.token('kid', 'another'), 'Contacts.Save', { user_id: 'mum', first_name: 'Mum' });
+    await mum.evaluate(() => { location.hash = '#/people/kid'; });
+    await mum.getByRole('button', { name: 'Report as too young' }).click();
+    await mum.getByRole('textbox', { name: 'How do you know?' }).fill('This is my child, who is eleven');
+    await mum.keyboard.press('Enter');
+    await mum.getByText('has your report').waitFor();
+    await kid.getByRole('heading', { name: 'Your age is being checked' }).waitFor();
+
+    const operator = await open(server.operate('console'));
+    await operator.getByRole('link', { name: 'may be too young' }).click();
+    await operator.getByRole('row', { name: 'kid Frozen' }).getByRole('link').click();
+    await operator.getByText('This is my child, who is eleven').waitFor();
+    await operator.getByRole('button', { name: 'Too young' }).click();
+    await operator.getByRole('textbox').fill(`${new Date().getFullYear() - 11}-01-01`);
+    await operator.keyboard.press('Enter');
+    await until(true, async () => (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone);
+    await operator.getByRole('link', { name: 'Inspections' }).click();
+    await operator.getByRole('row', { name: 'erase a child' }).waitFor();
+  } finally {
+    await Promise.all(pages.map((page) => page.close()));
+    await server.stop();
+  }
+});
+
 story('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
   const server = await Server.start(...['ask_age=true', 'least_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`));
   const pages = [];
@@ -110,6 +175,13 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await until([], allowed);
     await kid.getByRole('button', { name: 'They have allowed it' }).click();
     await begun(kid);
+
+    await ann.keyboard.press('Escape');
+    await ann.evaluate(() => { location.hash = '#/settings/terms'; });
+    for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Your phone’s contacts' })[turn]();
+    await until(2, async () => (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries?.length);
+    await ann.getByRole('button', { name: 'What you have agreed to' }).click();
+    await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () => ann.getByRole('dialog').getByRole('listitem').getByText(/Agreed|Withdrawn/).allInnerTexts());
   } finally {
     await Promise.all(pages.map((page) => page.close()));
     await server.stop();

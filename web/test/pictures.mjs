@@ -4,7 +4,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { shared, World } from './world.mjs';
+import { shared, until, World } from './world.mjs';
 
 const folder = process.env.PICTURES ?? join(tmpdir(), 'kith-pictures');
 const only = new RegExp(process.env.ONLY ?? '');
@@ -64,6 +64,9 @@ async function town(world, ann) {
   await stranger.call('Friends.Ask', { request_id: 'f', user_id: ann.id, text: 'We met at the slipway on Sunday' });
   await tomas.call('Friends.Ask', { request_id: 'f', user_id: ann.id, text: '' });
   await ann.call('Friends.Ask', { request_id: 'f', user_id: tomas.id, text: '' });
+  await until(1, async () => (await ann.call('Friends.List')).friends?.length);
+  await ann.call('Friends.Tag', { request_id: 'g', user_id: tomas.id, starred: true, tags: ['paddling', 'семья'] });
+  for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
   return { direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
@@ -105,6 +108,9 @@ const screens = ({ direct, group, channel, friend, contact, stranger }) => {
     }],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
+    'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],
+    tags: [`#/people/${friend}`, (page) => page.locator('.about button:has(.i-star)').click()],
+    consents: ['#/settings/terms', (page) => page.locator('.sheet .wide[aria-haspopup]').last().click()],
     contact: [`#/people/${contact}`],
     'friend-request': [`#/people/${stranger}`],
     'new-friend': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-people)').click()],

@@ -1,5 +1,6 @@
 // Package ages keeps children out and makes minors known, in tenants that ask for the age. Of a
-// birth date it stores only the age band.
+// birth date it stores only the age band. reports.go has what others say about it, and checking.go
+// what the tenant decides then.
 package ages
 
 import (
@@ -17,10 +18,26 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(turn),
 
+	entity.Command(report),
+	entity.Command(doubt),
+	entity.Command(endDoubt),
+	entity.After(erased),
+	entity.Command(unsay),
+	entity.Command(file),
+
+	entity.Query(doubted),
+	entity.Query(reportsAbout),
+	entity.Query(said),
+	entity.Command(correct),
+	entity.Command(dismiss),
+
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
 }, Trial: entity.Trial{
-	Values: map[string][]string{"birth_date": {"1990-05-31", "2001-02-28", "2009-12-31", "2011-06-15", "2016-01-01"}},
+	Values: map[string][]string{
+		"birth_date": {"1990-05-31", "2001-02-28", "2009-12-31", "2011-06-15", "2016-01-01"}, "country": {"DE", "US"},
+		"reason": {"They are eleven"},
+	},
 }}
 
 // oldest is the highest age that is accepted. Nobody has lived for 125 years yet.
@@ -32,18 +49,17 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if !user.AskAge.Of(tx) {
-		return nil, entity.Errorf(entity.Denied, "this server does not want to know your age")
+	age, err := ageOf(tx, req.BirthDate, req.Country)
+	if err != nil {
+		return nil, err
 	}
-	born, err := time.Parse(time.DateOnly, req.BirthDate)
-	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-oldest, 0, 0)) {
-		return nil, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
+	if req.Country == "" && byCountry.Of(tx) {
+		return nil, errCountry()
 	}
 	known, _ := user.Ages.Get(tx)
 	if until := user.AgeRefused(tx, known.GetRefusedUntil()); until != 0 {
 		return &pb.DeclareAgeResponse{RefusedUntil: until}, nil
 	}
-	age := bandOf(tx, born)
 	switch band := known.GetBand(); {
 	case band != pb.AgeBand_AGE_UNKNOWN && band == age.Band:
 		return &pb.DeclareAgeResponse{Band: band}, nil
@@ -51,6 +67,29 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 		return nil, entity.Errorf(entity.Conflict, "you have already given another birth date; ask the people who run this server to correct it")
 	}
 	return enter(tx, age)
+}
+
+// ageOf returns what is stored about somebody with a birth date, who lives in a country.
+func ageOf(tx *entity.Tx, birthDate, country string) (*pb.Age, error) {
+	if err := requireAges(tx); err != nil {
+		return nil, err
+	}
+	born, err := time.Parse(time.DateOnly, birthDate)
+	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-oldest, 0, 0)) {
+		return nil, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
+	}
+	least, err := leastAgeIn(tx, country)
+	if err != nil {
+		return nil, err
+	}
+	return bandOf(tx, born, least), nil
+}
+
+func requireAges(v entity.Viewer) error {
+	if !user.AskAge.Of(v) {
+		return entity.Errorf(entity.Denied, "this server does not want to know how old people are")
+	}
+	return nil
 }
 
 // enter stores the age of somebody who has given it for the first time, unless somebody on the
@@ -75,7 +114,7 @@ func enter(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
 }
 
 // claimed takes the birth date from the token of a device that connects. The app vouches for it,
-// so it replaces what the person has said.
+// so it replaces what the person has said. Such an app applies the laws of countries itself.
 func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.BirthDate == 0 || !user.AskAge.Of(tx) {
 		return nil
@@ -87,7 +126,7 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 		return err
 	}
 	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
-	age := bandOf(tx, time.Date(year, month, day, 0, 0, 0, 0, time.UTC))
+	age := bandOf(tx, time.Date(year, month, day, 0, 0, 0, 0, time.UTC), user.LeastAge.Of(tx))
 	known, _ := user.Ages.Get(tx)
 	if age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0 {
 		set(tx, age)
@@ -96,9 +135,9 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 }
 
 // bandOf returns what is stored about somebody who was born on a day.
-func bandOf(tx *entity.Tx, born time.Time) *pb.Age {
+func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	now := tx.Now()
-	if now.Before(born.AddDate(user.LeastAge.Of(tx), 0, 0)) {
+	if now.Before(born.AddDate(least, 0, 0)) {
 		return &pb.Age{RefusedUntil: now.Add(user.AgeRetry.Of(tx)).UnixMilli()}
 	}
 	for band := pb.AgeBand_UNDER_14; band < pb.AgeBand_ADULT; band++ {
@@ -116,6 +155,7 @@ func set(tx *entity.Tx, age *pb.Age) {
 	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil {
 		return
 	}
+	age.Checked = old.GetChecked()
 	user.Ages.Put(tx, age)
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
 		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
@@ -157,5 +197,6 @@ func get(v *entity.View, _ *pb.GetAgeRequest) (*pb.GetAgeResponse, error) {
 	known, _ := user.Ages.Get(v)
 	return &pb.GetAgeResponse{
 		Asked: user.AskAge.Of(v), Band: known.GetBand(), RefusedUntil: user.AgeRefused(v, known.GetRefusedUntil()),
+		CountryAsked: user.AskAge.Of(v) && byCountry.Of(v), FrozenUntil: user.FrozenUntil(v),
 	}, nil
 }

@@ -26,6 +26,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Command(withdraw),
 	entity.Command(remove),
 	entity.Command(end),
+	entity.Command(tag),
 	entity.After(blocked),
 	entity.After(unblocked),
 
@@ -40,6 +41,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	Values: map[string][]string{
 		"rule":    {"AT_ONCE", "CONFIRM", "CONFIRM", "CONFIRM", "CONFIRM", "ANSWER", "REVIEW", "NEVER"},
 		"answers": {"blue", " Blue"}, "answer": {"blue"}, "question": {"Which colour?"}, "text": {"", "hello"},
+		"tags": {"family", "work"},
 	},
 }}
 

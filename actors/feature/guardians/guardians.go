@@ -5,6 +5,7 @@
 package guardians
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/entity"
@@ -26,6 +27,7 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Command(withdraw),
 	entity.Query(list),
 	entity.After(grown),
+	entity.After(younger),
 	entity.After(erased),
 	entity.Before(relativeErased),
 }, Trial: entity.Trial{
@@ -44,7 +46,7 @@ func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	guardian := tx.Caller().User
+	guardian := cmp.Or(req.GuardianId, tx.Caller().User)
 	old, _ := user.Guardians.Get(tx)
 	switch {
 	case req.Begins && !user.NeedsGuardian(tx): // They are older since they made the code.
@@ -97,6 +99,24 @@ func grown(tx *entity.Tx, _ *pb.AgeChanged) error {
 	user.Guardians.Delete(tx)
 	release(tx, guardian.UserId, account.GetUserId())
 	tx.Emit(&pb.GuardianChanged{})
+	return nil
+}
+
+// younger ends the guardianships of somebody who has turned out to be a minor.
+func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if !user.Minor(tx) {
+		return nil
+	}
+	account, _ := user.Accounts.Get(tx)
+	had := false
+	for _, w := range wards.Scan(tx, nil) {
+		had = true
+		tx.Tell(entity.User(tx.Self().Tenant, w.UserId), &pb.GuardRequest{UserId: w.UserId, GuardianId: account.GetUserId(), Ends: true})
+	}
+	if had {
+		wards.DeleteAll(tx, nil)
+		tx.Emit(&pb.WardsChanged{})
+	}
 	return nil
 }
 

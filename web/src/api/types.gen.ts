@@ -31,11 +31,27 @@ export interface Methods {
   'Accounts.SetIdle': [SetIdleRequest, SetIdleResponse];
   /**
    * Declare stores the age band of the caller. A second call with another date is refused: a
-   * mistake is corrected by the app's own accounts, with the claim.
+   * mistake is corrected with Correct, or by the app's own accounts, with the claim.
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
   /** Get returns what the server knows about the caller's age. */
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
+  /**
+   * Report says that somebody is too young for this server. They never learn who has said so, and
+   * the caller does not learn what comes of it. A second report about the same person does nothing.
+   */
+  'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
+  /** Doubted returns a page of the people who were reported, and about whom nobody has decided. */
+  'Ages.Doubted': [ListDoubtedRequest, ListDoubtedResponse];
+  /** Reports returns what is known and said about the age of a person. */
+  'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
+  /**
+   * Correct replaces the age of a person with one that was checked, and deletes the reports about it.
+   * Whoever is too young is erased at once, and cannot take that back.
+   */
+  'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
+  /** Dismiss deletes the reports about a person, because their age is right. */
+  'Ages.Dismiss': [DismissAgeReportsRequest, DismissAgeReportsResponse];
   /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
   /** Get returns the state of a user's account. */
@@ -223,6 +239,11 @@ export interface Methods {
   'Friends.Withdraw': [WithdrawFriendRequest, WithdrawFriendResponse];
   /** Remove ends a friendship for both. */
   'Friends.Remove': [RemoveFriendRequest, RemoveFriendResponse];
+  /**
+   * Tag gives a friend a star and tags, which replace those that they had. Only the caller sees
+   * them, and they end with the friendship. Contacts.Save gives a friend another name.
+   */
+  'Friends.Tag': [TagFriendRequest, TagFriendResponse];
   /** List returns a page of the caller's friends. */
   'Friends.List': [ListFriendsRequest, ListFriendsResponse];
   /** Requests lists the requests that the caller has received and sent. */
@@ -495,6 +516,8 @@ export type Query =
   | 'Accounts.Deletion'
   | 'Accounts.Get'
   | 'Ages.Get'
+  | 'Ages.Doubted'
+  | 'Ages.Reports'
   | 'Users.Get'
   | 'Channels.Views'
   | 'Consents.List'
@@ -580,6 +603,7 @@ export interface Events {
   DirectOpened: DirectOpened;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
+  FriendTagged: FriendTagged;
   GroupCreated: GroupCreated;
   MemberJoined: MemberJoined;
   MemberLeft: MemberLeft;
@@ -827,6 +851,8 @@ export interface DeclareAgeRequest {
   request_id?: string;
   /** "2010-05-31" */
   birth_date?: string;
+  /** Where the person lives, as in ISO 3166: "DE". It is needed if Get says so, and is not stored. */
+  country?: string;
 }
 
 export interface DeclareAgeResponse {
@@ -847,7 +873,80 @@ export interface GetAgeResponse {
   band?: AgeBand;
   /** As in DeclareAgeResponse. */
   refused_until?: number;
+  /** Declare needs a country. */
+  country_asked?: boolean;
+  /** The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not. */
+  frozen_until?: number;
 }
+
+export interface ReportAgeRequest {
+  request_id?: string;
+  user_id?: string;
+  /** How the caller knows. Only who runs the server reads it. */
+  reason?: string;
+}
+
+export type ReportAgeResponse = Record<string, never>;
+
+export interface ListDoubtedRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListDoubtedResponse {
+  /** In the order of their user numbers. */
+  people?: DoubtedPerson[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface AgeReportsRequest {
+  user_id: string;
+}
+
+export interface AgeReportsResponseReport {
+  /** Who has made it. */
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  reason?: string;
+  /** They are a friend, a contact or the guardian of the person. */
+  close?: boolean;
+}
+
+export interface AgeReportsResponse {
+  band?: AgeBand;
+  /** Correct or Dismiss was called for the person before. */
+  checked?: boolean;
+  /** As in GetAgeResponse. */
+  frozen_until?: number;
+  reports?: AgeReportsResponseReport[];
+}
+
+export interface CorrectAgeRequest {
+  request_id?: string;
+  user_id: string;
+  /** As in DeclareAgeRequest. */
+  birth_date?: string;
+  /** As in DeclareAgeRequest; empty: only least_age counts. */
+  country?: string;
+  /** Confirms that the person is to be erased if they are too young. Without it such a date is refused. */
+  erase?: boolean;
+}
+
+export interface CorrectAgeResponse {
+  /** AGE_UNKNOWN: the person is too young, and is being erased. */
+  band?: AgeBand;
+}
+
+export interface DismissAgeReportsRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type DismissAgeReportsResponse = Record<string, never>;
 
 /**
  * AgeChanged says that the server knows another age band of the user: they, or their app, have
@@ -855,6 +954,15 @@ export interface GetAgeResponse {
  */
 export interface AgeChanged {
   band?: AgeBand;
+}
+
+/** A DoubtedPerson is somebody who may be too young. */
+export interface DoubtedPerson {
+  user_id?: string;
+  /** Of the first report, in Unix milliseconds. */
+  since?: number;
+  reports?: number;
+  frozen?: boolean;
 }
 
 export interface CreateUserRequest {
@@ -1133,6 +1241,9 @@ export interface Friend {
   user_id?: string;
   /** Unix milliseconds. */
   at?: number;
+  starred?: boolean;
+  /** Sorted. */
+  tags?: string[];
 }
 
 /**
@@ -1225,7 +1336,12 @@ export type Requirement =
   /** They have deleted their account, and can still keep it: Accounts.Keep. */
   | 'KEEP_ACCOUNT'
   /** The tenant has suspended them. Only it can end that. */
-  | 'BE_REINSTATED';
+  | 'BE_REINSTATED'
+  /**
+   * People who know them say that they are too young. They wait until the tenant has checked that:
+   * Ages.Get returns for how long at most.
+   */
+  | 'HAVE_AGE_CHECKED';
 
 export type RequirementsRequest = Record<string, never>;
 
@@ -2253,6 +2369,16 @@ export interface RemoveFriendRequest {
 
 export type RemoveFriendResponse = Record<string, never>;
 
+export interface TagFriendRequest {
+  request_id?: string;
+  user_id?: string;
+  starred?: boolean;
+  /** At most 10, each of at most 32 characters: "family". */
+  tags?: string[];
+}
+
+export type TagFriendResponse = Record<string, never>;
+
 export interface ListFriendsRequest {
   /** From the previous page; empty: the first. */
   cursor?: string;
@@ -2298,6 +2424,11 @@ export interface FriendChanged {
 
 /** FriendRulesChanged tells the user's devices to get their rules again. */
 export type FriendRulesChanged = Record<string, never>;
+
+/** FriendTagged tells the user's devices that a friend has another star or other tags: List returns them. */
+export interface FriendTagged {
+  user_id?: string;
+}
 
 export type FriendRulesRule =
   /** CONFIRM, the default. */
@@ -3384,7 +3515,8 @@ export type SecurityEntryWhat =
   | 'APP_ACTED'
   /** detail: the reason. */
   | 'SUSPENDED'
-  | 'REINSTATED';
+  | 'REINSTATED'
+  | 'AGE_CORRECTED';
 
 /** A Doubt is a reason why a sign-in is unusual. */
 export type SecurityEntryDoubt =

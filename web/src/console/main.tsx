@@ -6,6 +6,7 @@ import { useEffect } from 'preact/hooks';
 import '../look/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../look/icons.tsx';
+import { Ages } from './ages.tsx';
 import { enter, leave, outside, tenant, useAsk } from './ask.ts';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
@@ -21,6 +22,7 @@ interface Place { path: string; name: string; icon: IconName; All?: ComponentTyp
 const places: Place[] = [
   { path: '', name: 'Overview', icon: 'pulse' },
   { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
+  { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
   { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
   { path: 'live', name: 'Live', icon: 'clock', All: Live },
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
@@ -57,6 +59,7 @@ function Console() {
 function Side({ at, silent }: { at: Place; silent: boolean }) {
   const { server, notices, dead_letters, at: now } = report.value;
   useEffect(() => { document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' }); }, [at]);
+  const offered = (p: Place) => (p.All === Mailbox ? server.mailbox : p.All !== Ages || p === at || notices.some((n) => n.page === p.path));
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
   return (
     <nav class="side" aria-label="Console">
@@ -67,7 +70,7 @@ function Side({ at, silent }: { at: Place; silent: boolean }) {
         </label>
       )}
       <div class="menu scroll">
-        {places.filter((p) => p.All !== Mailbox || server.mailbox).map((p) => (
+        {places.filter(offered).map((p) => (
           <>
             {p.under && <h2>{p.under}</h2>}
             <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}><Icon name={p.icon} /><span class="grow">{p.name}</span>{Boolean(badges[p.path]) && <span class="badge now">{badges[p.path]! > 999 ? '999+' : badges[p.path]}</span>}</a>

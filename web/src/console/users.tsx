@@ -1,15 +1,17 @@
 // People and their devices, and who has looked at them.
 
+import { ageOf, AgeReports, type Age } from './ages.tsx';
 import { ask, once, tenant, useAsk } from './ask.ts';
 import { day, instant, moment } from './figures.ts';
 import { act, Asks, Card, doubt, Facts, Page, Table, tell, toUser, useFilter, usePages, UserLink, type Paged } from './parts.tsx';
 
 interface Device { id: string; name?: string; app?: string; added?: string; connected?: string }
-interface Person { id: string; name?: string; username?: string; online: boolean; created?: string; used?: string; suspended_for?: string; devices: Device[] }
+interface Person { id: string; name?: string; username?: string; online: boolean; created?: string; used?: string; suspended_for?: string; devices: Device[]; age?: Age }
 
 export const Recorded = () => <>Each look is <a href="#/inspections">recorded</a>.</>;
 
-const State = ({ of: p }: { of: Person }) => (p.suspended_for ? <span class="chip bad">Suspended</span> : p.online ? <span class="chip good">Online</span> : <span class="chip">Offline</span>);
+const State = ({ of: p }: { of: Person }) => (p.suspended_for ? <span class="chip bad">Suspended</span> : p.age?.frozen_until ? <span class="chip bad">Frozen</span>
+  : p.online ? <span class="chip good">Online</span> : <span class="chip">Offline</span>);
 
 const find = (text: string) => ask<Person>('user', { tenant: tenant.value, ...(text.startsWith('@') ? { username: text.slice(1) } : { user: text }) })
   .then((p) => { location.hash = toUser(p.id); }, (no: Error) => tell(no.message));
@@ -55,7 +57,8 @@ export function User({ id }: { id: string }) {
     <Page title={asked.answer?.name ?? id} says={<Recorded />} tools={tools} asked={asked}>
       {(p) => (
         <>
-          <Facts all={{ 'User id': p.id, Username: p.username ? `@${p.username}` : '–', Created: moment(p.created), 'Last used': day(p.used), State: <><State of={p} /> {p.suspended_for}</> }} />
+          <Facts all={{ 'User id': p.id, Username: p.username ? `@${p.username}` : '–', Created: moment(p.created), 'Last used': day(p.used), State: <><State of={p} /> {p.suspended_for}</>, ...p.age && { Age: ageOf(p.age) } }} />
+          {p.age && <AgeReports id={id} age={p.age} does={does} />}
           <Card title="Devices" beside={p.devices.length > 1 && <button class="button little" onClick={() => signOut()}>Sign out all</button>}>
             <Table of="Devices" rows={p.devices} none={['laptop', 'No device is signed in.']} columns={[
               ['Device', (d) => <><bdi>{d.name ?? d.id}</bdi>{d.name && <p class="small faint">{d.id}</p>}</>], ['App', (d) => d.app ?? '–'], ['Added', (d) => moment(d.added), 'num'],

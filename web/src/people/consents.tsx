@@ -1,8 +1,14 @@
 // For what the person lets the server use data that it does not need for messages.
 
-import type { ConsentItem } from '../api/types.gen.ts';
-import { Rows, Switch } from '../look/rows.tsx';
-import { mine, type Deed } from '../store/mine.ts';
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import type { ConsentEntry, ConsentItem } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { Name, Rows, Switch } from '../look/rows.tsx';
+import { openSheet, Sheet } from '../look/sheet.tsx';
+import { everyPage, mine, type Deed } from '../store/mine.ts';
+import { moment } from '../text/all.ts';
 import { say } from './words.ts';
 
 /** after is what is agreed when the person has changed their mind. */
@@ -37,7 +43,35 @@ export function Consents() {
   return (
     <>
       <h2>{say.yourConsent}</h2>
-      <Rows>{consents.value.map((c) => <Switch key={c.purpose} {...wordsOf(c, say.purposes)} on={Boolean(c.given)} set={(on) => set(c, on)} />)}</Rows>
+      <Rows>
+        {consents.value.map((c) => <Switch key={c.purpose} {...wordsOf(c, say.purposes)} on={Boolean(c.given)} set={(on) => set(c, on)} />)}
+        <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(Ledger)}><Name name={say.ledger} hint={say.ledgerSays} /><span class="value"><Icon name="next" small /></span></button></li>
+      </Rows>
     </>
+  );
+}
+
+type Entry = ConsentEntry & { name: string };
+
+/** ledger returns everything that the person has ever agreed to or withdrawn, latest first. */
+async function ledger(): Promise<Entry[]> {
+  const all = [{ purpose: 'terms', name: say.terms }, ...consents.value.map((c) => ({ purpose: c.purpose!, ...wordsOf(c, say.purposes) }))];
+  const lists = await Promise.all(all.map(({ purpose, name }) => everyPage(async (cursor) => {
+    const { entries = [], cursor: next } = await call('Consents.History', { purpose, cursor });
+    return { items: entries.map((e) => ({ ...e, name })), cursor: next };
+  })));
+  return lists.flat().sort((a, b) => b.at! - a.at!);
+}
+
+function Ledger() {
+  const entries = useSignal<Entry[] | undefined>(undefined);
+  useEffect(() => { if (open.value) ledger().then((all) => { entries.value = all; }, () => {}); }, [open.value]);
+  const did = (e: Entry) => (e.given ? say.agreedTo(e.version ?? 0) : e.device_id ? say.withdrawn : say.withdrawnByGuardian);
+  return (
+    <Sheet title={say.ledger}>
+      {entries.value?.length
+        ? <ul class="rows scroll" tabIndex={0}>{entries.value.map((e) => <li><Name name={e.name} hint={did(e)} /><time class="small soft">{moment(e.at!)}</time></li>)}</ul>
+        : <p class="soft pad">{entries.value ? say.neverAgreed : !open.value && say.needsConnection}</p>}
+    </Sheet>
   );
 }

@@ -1,18 +1,28 @@
 // The person's friends, and how others can become one.
 
+import { computed } from '@preact/signals';
 import type { Friend, FriendRulesResponse, FriendRulesRule } from '../api/types.gen.ts';
-import { everyPage, mine } from '../store/mine.ts';
+import { everyPage, mine, type Deed } from '../store/mine.ts';
 import { learn, me } from '../store/state.ts';
 import { pending } from './pending.ts';
 
+/** after is who the friends are when the person has done something. */
+function after(there: readonly Friend[], { method, request }: Deed): readonly Friend[] {
+  if (method === 'Friends.Tag') return there.map((f) => (f.user_id === request.user_id ? { ...f, starred: request.starred, tags: request.tags } : f));
+  return method === 'Friends.Remove' ? there.filter((f) => f.user_id !== request.user_id) : there;
+}
+
 export const friends = mine<readonly Friend[]>({
-  key: 'friends', first: [], events: ['FriendChanged'],
-  after: (there, { method, request }) => (method === 'Friends.Remove' ? there.filter((f) => f.user_id !== request.user_id) : there),
+  key: 'friends', first: [], after, events: ['FriendChanged', 'FriendTagged'],
   ask: (call) => everyPage(async (cursor) => {
     const { friends: items = [], cursor: next } = await call('Friends.List', { cursor });
     return { items, cursor: next };
   }),
 });
+
+const byId = computed(() => new Map(friends.value.map((f) => [f.user_id, f])));
+export const friendOf = (id: string) => byId.value.get(id);
+export const allTags = computed(() => [...new Set(friends.value.flatMap((f) => f.tags ?? []))].sort((a, b) => a.localeCompare(b)));
 
 /** ways are how others can become a friend, from the widest to the narrowest. */
 export const ways = ['AT_ONCE', 'CONFIRM', 'REVIEW', 'ANSWER', 'NEVER'] as const satisfies FriendRulesRule[];
@@ -34,6 +44,7 @@ export function accept(user_id: string) {
 }
 export const decline = (user_id: string) => void pending.does('Friends.Decline', { user_id }).catch(() => {});
 export const withdraw = (user_id: string) => void pending.does('Friends.Withdraw', { user_id }).catch(() => {});
+export const tag = (user_id: string, starred: boolean, tags: string[]) => void friends.does('Friends.Tag', { user_id, starred, tags }).catch(() => {});
 export function remove(user_id: string) {
   learn([{ user_id, friend: false }]);
   friends.does('Friends.Remove', { user_id }).catch(() => learn([{ user_id, friend: true }]));

@@ -8,6 +8,7 @@ import { t } from '../text/all.ts';
 import { asking as askingSheet } from './asking.tsx';
 import { accept, decline, remove, way, withdraw } from './friends.ts';
 import { pending } from './pending.ts';
+import { Tags } from './tags.tsx';
 import { say } from './words.ts';
 
 export function Friendship({ id }: { id: string }) {
@@ -15,7 +16,7 @@ export function Friendship({ id }: { id: string }) {
   const request = pending.value.find((r) => r.user_id === id);
   if (person(id).friend) {
     const end = () => confirm(say.endFriendshipAsk(name), say.endFriendshipSays, say.endFriendship, () => remove(id));
-    return <Now says={say.areFriends} act={say.endFriendship} does={end} />;
+    return <><Now says={say.areFriends} act={say.endFriendship} does={end} /><Tags id={id} /></>;
   }
   if (request?.sent) return <Now says={say.youAsked} act={say.takeBack} does={() => withdraw(id)} />;
   if (request) return <Wants request={request} name={name} />;

@@ -22,8 +22,9 @@ import { nameOf, person, type Person } from '../store/state.ts';
 import { language, t } from '../text/all.ts';
 import { hasAll, wordsOf } from '../text/search.ts';
 import { contacts } from './contacts.ts';
-import { friends } from './friends.ts';
+import { allTags, friendOf, friends } from './friends.ts';
 import { asking } from './pending.ts';
+import { TagChips } from './tags.tsx';
 import { Ways } from './ways.tsx';
 import { say } from './words.ts';
 
@@ -33,6 +34,9 @@ const kinds = {
   contacts: (p: Person) => Boolean(p.named),
 };
 type Kind = keyof typeof kinds;
+
+const tagsOf = (p: Person) => friendOf(p.user_id)?.tags ?? [];
+const starred = (p: Person) => Boolean(friendOf(p.user_id)?.starred);
 
 export function People() {
   const who = route.value.at === 'people' ? route.value.who : '';
@@ -47,6 +51,8 @@ const openAddressBook = async () => openSheet((await import('./addressbook.tsx')
 function List({ who }: { who: string }) {
   const kind = useSignal<Kind>('all');
   const sought = useSignal('');
+  const tag = useSignal('');
+  const wanted = kind.value === 'friends' && allTags.value.includes(tag.value) ? tag.value : '';
   useEffect(() => void meetPeople(), []);
   const requests = asking();
   const asked = useSignal(false);
@@ -54,8 +60,8 @@ function List({ who }: { who: string }) {
   const words = wordsOf(sought.value);
   const known = [...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value))].map(person);
   const shown = known.filter((p) => !p.gone).filter(kinds[kind.value])
-    .filter((p) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words))
-    .sort((a, b) => nameOf(a).localeCompare(nameOf(b), language.value));
+    .filter((p) => (!wanted || tagsOf(p).includes(wanted)) && hasAll([nameOf(p), p.username, ...tagsOf(p)].join(' '), words))
+    .sort((a, b) => Number(starred(b)) - Number(starred(a)) || nameOf(a).localeCompare(nameOf(b), language.value));
   return (
     <section class="side" aria-label={t.people}>
       <header class="bar">
@@ -70,6 +76,7 @@ function List({ who }: { who: string }) {
       {!inRequests && <div class="tabs" role="group" aria-label={say.whichPeople}>
         {(Object.keys(kinds) as Kind[]).map((k) => <button key={k} aria-pressed={kind.value === k} onClick={() => { kind.value = k; }}>{say.peopleKinds[k]}</button>)}
       </div>}
+      {!inRequests && kind.value === 'friends' && <TagChips on={(one) => one === wanted} turn={(one) => { tag.value = one === wanted ? '' : one; }} />}
       {inRequests || shown.length ? (
         <ul class="dialogs scroll" {...oneStop}>
           {inRequests ? requests.map((r) => <li key={r.user_id}><Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || say.wantsFriend('')} /></li>)
@@ -84,7 +91,7 @@ const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: 
   <a href={toPerson(p.user_id)} aria-current={here ? 'true' : undefined} data-item tabIndex={-1}>
     <PersonFace id={p.user_id} presence />
     <span class="two">
-      <span><b class="name cut" dir="auto">{nameOf(p)}</b><Mark of={p} />{p.friend && <span class="small faint">{say.isFriend}</span>}</span>
+      <span><b class="name cut" dir="auto">{nameOf(p)}</b><Mark of={p} />{p.friend && <span class="small faint">{starred(p) && <span role="img" aria-label={say.starred}>★ </span>}{say.isFriend}</span>}</span>
       <span><span class="say cut" dir="auto">{says ? says : p.blocked ? say.isBlocked : whetherThere(p.presence) || (p.username && `@${p.username}`)}</span></span>
     </span>
   </a>

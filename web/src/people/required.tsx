@@ -13,7 +13,7 @@ import { Accept } from './terms.tsx';
 import { say } from './words.ts';
 
 /** Each step has what its page shows. */
-type Step = { is: 'BE_REINSTATED'; reason: string } | { is: 'DECLARE_AGE' } | { is: 'BE_OLDER'; until: number } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
+type Step = { is: 'BE_REINSTATED'; reason: string } | { is: 'DECLARE_AGE'; country: boolean } | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
 
 /** next is what is to be done now; undefined: nothing is left. */
 async function next(): Promise<Step | undefined> {
@@ -21,7 +21,8 @@ async function next(): Promise<Step | undefined> {
   switch (is) {
     case 'BE_REINSTATED': return { is, reason: suspended_for };
     case 'KEEP_ACCOUNT': return { is, until: account_ends_at };
-    case 'DECLARE_AGE': return { is };
+    case 'DECLARE_AGE': return { is, country: Boolean((await knock('Ages.Get', {})).country_asked) };
+    case 'HAVE_AGE_CHECKED': return { is, until: (await knock('Ages.Get', {})).frozen_until ?? 0 };
     case 'BE_OLDER': return { is, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
     case 'ACCEPT_TERMS': return { is, terms: await knock('Terms.Get', { language: language.value }) };
     case 'HAVE_GUARDIAN': {
@@ -49,7 +50,8 @@ export function Required() {
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
       </>}
-      {step?.is === 'DECLARE_AGE' && <Age declare={(birth_date) => go(knock('Ages.Declare', { request_id: `born ${birth_date}`, birth_date }))} />}
+      {step?.is === 'DECLARE_AGE' && <Age country={step.country} declare={(birth_date, country) => go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))} />}
+      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p></>}
       {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p></>}
       {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>
@@ -64,17 +66,30 @@ export function Required() {
   );
 }
 
-function Age({ declare }: { declare: (birth: string) => void }) {
+/** countries returns the codes and names of all that the browser knows. */
+function countries() {
+  const names = new Intl.DisplayNames(language.value, { type: 'region', fallback: 'none' });
+  const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
+  return letters.flatMap((a) => letters.map((b) => a + b))
+    .filter((code) => names.of(code) && new Intl.Locale(`und-${code}`).region === code && !/^(EU|EZ|UN|QO|X[AB]|ZZ)$/.test(code)) // Not former ones, and not groups.
+    .map((code) => [code, names.of(code)!] as const).sort((a, b) => a[1].localeCompare(b[1], language.value));
+}
+
+function Age({ country, declare }: { country: boolean; declare: (birth: string, country: string) => void }) {
   const send = (e: Event) => {
     e.preventDefault();
-    declare(new FormData(e.currentTarget as HTMLFormElement).get('born') as string);
+    const form = new FormData(e.currentTarget as HTMLFormElement);
+    declare(form.get('born') as string, form.get('country') as string | null ?? '');
   };
   return (
     <>
       <h1>{say.whenBorn}</h1>
-      <p class="soft">{say.onlyAgeGroup}</p>
+      <p class="soft">{country ? say.onlyAgeGroupNoCountry : say.onlyAgeGroup}</p>
       <form onSubmit={send}>
         <label class="field"><input type="date" name="born" required autofocus autocomplete="bday" max={new Date().toISOString().slice(0, 10)} aria-label={say.birthDate} /></label>
+        {country && <label class="field"><select name="country" required autocomplete="country" aria-label={say.whereYouLive}>
+          <option value="">{say.whereYouLive}</option>{countries().map(([code, name]) => <option key={code} value={code}>{name}</option>)}
+        </select></label>}
         <button class="button main">{t.continue}</button>
       </form>
     </>

@@ -10,6 +10,7 @@ import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
+import { age } from './age.tsx';
 import { WardPurposes } from './consents.tsx';
 import { say } from './words.ts';
 
@@ -17,13 +18,13 @@ import { say } from './words.ts';
 const wards = signal<readonly GuardianItem[] | undefined>(undefined);
 
 async function ask() {
-  const { asked, band } = await call('Ages.Get', {});
+  const { asked, band } = age.value;
   wards.value = asked && band === 'ADULT' ? (await call('Guardians.List', {})).wards ?? [] : undefined;
 }
 
 /** useWards returns them, and asks for them when a page opens. */
 export function useWards() {
-  useEffect(() => { if (open.value) void ask().catch(() => {}); }, [open.value]);
+  useEffect(() => { if (open.value) void ask().catch(() => {}); }, [open.value, age.value]);
   return wards.value;
 }
 

@@ -11,6 +11,7 @@ import { post } from '../store/outbox.ts';
 import { change, learn, nameOf, person } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
 import { t } from '../text/all.ts';
+import { TooYoung } from './age.tsx';
 import { Following } from './following.tsx';
 import { Friendship } from './friendship.tsx';
 import { naming } from './naming.tsx';
@@ -23,6 +24,7 @@ export function Ways({ id }: { id: string }) {
       {!blocked && <Friendship id={id} />}
       {!blocked && <Following id={id} />}
       <li><button class="wide" onClick={() => openSheet(naming(id))}><Icon name={named ? 'write' : 'plus'} />{named ? say.rename : say.saveContact}</button></li>
+      <TooYoung id={id} />
       <li><button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : askBlock(id))}><Icon name="block" />{blocked ? t.unblock : t.block}</button></li>
     </>
   );

@@ -114,6 +114,7 @@ export const en = {
     USERNAME_CHANGED: 'Username given up',
     APP_ACTED: 'The app acted in your name',
     SUSPENDED: 'Suspended',
+    AGE_CORRECTED: 'Your age was corrected',
     REINSTATED: 'No longer suspended',
   },
   doubts: {

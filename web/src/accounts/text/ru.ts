@@ -116,6 +116,7 @@ export const ru: Words = {
     USERNAME_CHANGED: 'Имя пользователя освобождено',
     APP_ACTED: 'Приложение действовало от вашего имени',
     SUSPENDED: 'Доступ приостановлен',
+    AGE_CORRECTED: 'Ваш возраст исправлен',
     REINSTATED: 'Доступ восстановлен',
   },
   doubts: {

@@ -1,0 +1,99 @@
+package ages
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Only the tenant calls these methods: its operator in the console, or its back end with a server key.
+
+func doubted(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedResponse, error) {
+	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListDoubtedResponse{}
+	resp.People, resp.Cursor = entity.TakePage(doubtedPeople.ScanAfter(v, nil, pb.DoubtedPersonKey{User: after}), limit, func(k pb.DoubtedPersonKey) uint64 { return k.User })
+	return resp, nil
+}
+
+func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResponse, error) {
+	age, err := declared(v, req.UserId)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v)}
+	made := user.AgeDoubts.Edit(v).Reports
+	asks := make([]*pb.SaidOfAgeRequest, len(made))
+	for i, r := range made {
+		asks[i] = &pb.SaidOfAgeRequest{UserId: r.UserId, About: v.Self().ID}
+	}
+	for i, a := range entity.AskAll[*pb.SaidOfAgeResponse](v, asks) {
+		if a.Err != nil {
+			return nil, a.Err
+		}
+		if made[i].Reason = a.Reply.Reason; made[i].Reason != "" { // Otherwise its author was erased, or it is too old.
+			resp.Reports = append(resp.Reports, made[i])
+		}
+	}
+	return resp, nil
+}
+
+func said(v *entity.View, req *pb.SaidOfAgeRequest) (*pb.SaidOfAgeResponse, error) {
+	if user.IsErased(v) { // The row may be there for some more seconds.
+		return &pb.SaidOfAgeResponse{}, nil
+	}
+	r, _ := reports.Get(v, pb.AgeReportKey{User: req.About})
+	return &pb.SaidOfAgeResponse{Reason: r.GetReason()}, nil
+}
+
+// declared returns a copy of what is known about the age of a user, which may be nothing.
+func declared(v entity.Viewer, id string) (*pb.Age, error) {
+	if account, _ := user.Accounts.Get(v); id == "" || account.GetUserId() != id {
+		return nil, entity.Errorf(entity.NotFound, "there is no user %s", id)
+	}
+	return user.Ages.Edit(v), requireAges(v)
+}
+
+func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, error) {
+	if _, err := declared(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	age, err := ageOf(tx, req.BirthDate, req.Country)
+	switch {
+	case err != nil:
+		return nil, err
+	case age.RefusedUntil != 0 && !req.Erase:
+		return nil, entity.Errorf(entity.Conflict, "with this birth date they are too young for this server; confirm that they are to be erased")
+	case age.RefusedUntil != 0:
+		tx.Continue(&pb.EraseAccountRequest{})
+		return &pb.CorrectAgeResponse{}, nil
+	}
+	set(tx, age)
+	decide(tx)
+	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
+	if user.Required(tx) != "" { // They may need a guardian now.
+		tx.Emit(&pb.UserRestricted{})
+	}
+	return &pb.CorrectAgeResponse{Band: age.Band}, nil
+}
+
+func dismiss(tx *entity.Tx, req *pb.DismissAgeReportsRequest) (*pb.DismissAgeReportsResponse, error) {
+	if _, err := declared(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	if user.AgeDoubts.Has(tx) {
+		decide(tx)
+	}
+	return &pb.DismissAgeReportsResponse{}, nil
+}
+
+// decide ends the reports about the user, and keeps later ones from freezing them.
+func decide(tx *entity.Tx) {
+	if age := user.Ages.Edit(tx); age.Band != pb.AgeBand_AGE_UNKNOWN {
+		age.Checked = true
+		user.Ages.Put(tx, age)
+	}
+	settle(tx)
+}

@@ -1,0 +1,159 @@
+package ages
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// A report is in three places, so that each erasure finds its own part. Its reason is a row of whoever
+// has made it. The person who is meant has who they are, and the tenant has a list of these people.
+
+const day = 24 * time.Hour
+
+var (
+	reportLife = entity.NewSpan("age_report_life", 14*day, entity.Setting[time.Duration]{Least: day, Most: 90 * day,
+		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
+	toFreeze = entity.NewCount("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Least: 0, Most: maxReporters,
+		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
+			"Reports of strangers never freeze it, and none do after you have checked the age."})
+)
+
+const (
+	// maxReporters is the number of reports about one person that are kept. Nobody needs more to decide.
+	maxReporters = 10
+	// maxReported is the number of people whom somebody can report within age_report_life. 20: a school class.
+	maxReported = 20
+)
+
+var (
+	reports       = entity.TableBy[pb.AgeReportKey]()
+	doubtedPeople = entity.TableBy[pb.DoubtedPersonKey]()
+)
+
+// report runs on whoever makes it. The reply does not depend on the other person.
+func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, error) {
+	if err := requireAges(tx); err != nil {
+		return nil, err
+	}
+	other, err := user.SomebodyElse(tx, req.UserId)
+	if err != nil {
+		return nil, err
+	}
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	if err := user.ValidateReason(req.Reason); err != nil {
+		return nil, err
+	}
+	key, made := pb.AgeReportKey{User: other.Number}, 0
+	if reports.Has(tx, key) {
+		return &pb.ReportAgeResponse{}, nil
+	}
+	for range reports.Scan(tx, nil) {
+		made++
+	}
+	if made >= maxReported {
+		return nil, entity.Errorf(entity.TooLarge, "you have reported %d people lately; write to the people who run this server about others", made)
+	}
+	reports.Put(tx, key, &pb.AgeReport{UserId: req.UserId, At: tx.Now().UnixMilli(), Reason: req.Reason})
+	tx.Tell(other.Ref(), &pb.DoubtAgeRequest{UserId: req.UserId})
+	return &pb.ReportAgeResponse{}, nil
+}
+
+// doubt runs on the person who was reported. There is no event unless they are frozen, because they
+// would read it.
+func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error) {
+	account, _ := user.Accounts.Get(tx)
+	age, _ := user.Ages.Get(tx)
+	if account.GetUserId() != req.UserId || age.GetBand() == pb.AgeBand_AGE_UNKNOWN {
+		return &pb.DoubtAgeResponse{}, nil // Nobody uses the server with this id.
+	}
+	d := user.AgeDoubts.Edit(tx)
+	near := add(tx, d)
+	if !d.Frozen { // Otherwise further reports would keep them out for ever.
+		d.Until = tx.Now().Add(reportLife.Of(tx)).UnixMilli()
+		tx.TellAt(nil, time.UnixMilli(d.Until), &pb.EndAgeDoubtRequest{})
+		if d.Frozen = !age.Checked && toFreeze.Of(tx) > 0 && near >= toFreeze.Of(tx); d.Frozen {
+			tx.Emit(&pb.UserRestricted{})
+		}
+	}
+	user.AgeDoubts.Put(tx, d)
+	office := entity.Office(tx.Self().Tenant)
+	user.Leads(tx, office)
+	tx.Tell(office, &pb.FileAgeDoubtRequest{User: tx.Self().ID, Person: &pb.DoubtedPerson{
+		UserId: req.UserId, Since: d.Reports[0].At, Reports: uint32(len(d.Reports)), Frozen: d.Frozen,
+	}})
+	return &pb.DoubtAgeResponse{}, nil
+}
+
+// add adds the caller's report, and returns how many are of close people. If there are too many, the
+// oldest one of a stranger goes, so that strangers cannot keep the others out.
+func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
+	by, old := tx.Caller(), tx.Now().Add(-reportLife.Of(tx)).UnixMilli()
+	d.Reports = slices.DeleteFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.UserId == by.User || r.At <= old })
+	d.Reports = append(d.Reports, &pb.AgeReportsResponse_Report{UserId: by.User, At: tx.Now().UnixMilli(), Close: user.IsClose(tx, by)})
+	if len(d.Reports) > maxReporters {
+		i := max(slices.IndexFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return !r.Close }), 0)
+		d.Reports = slices.Delete(d.Reports, i, i+1)
+	}
+	for _, r := range d.Reports {
+		if r.Close {
+			near++
+		}
+	}
+	return near
+}
+
+// endDoubt may run early, and after a clock was ahead the row may say a time that is far too late.
+func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtResponse, error) {
+	if d := user.AgeDoubts.Edit(tx); tx.Now().UnixMilli() < d.Until {
+		d.Until = min(d.Until, tx.Now().Add(reportLife.Of(tx)).UnixMilli())
+		user.AgeDoubts.Put(tx, d)
+		tx.TellAt(nil, time.UnixMilli(d.Until), req)
+	} else {
+		settle(tx)
+	}
+	return &pb.EndAgeDoubtResponse{}, nil
+}
+
+func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+	settle(tx)
+	return nil
+}
+
+// settle deletes the reports about the user, if there are any.
+func settle(tx *entity.Tx) {
+	d, ok := user.AgeDoubts.Get(tx)
+	if !ok {
+		return
+	}
+	for _, r := range d.Reports {
+		tx.Tell(entity.User(tx.Self().Tenant, r.UserId), &pb.UnsayAgeRequest{About: tx.Self().ID})
+	}
+	tx.Tell(entity.Office(tx.Self().Tenant), &pb.FileAgeDoubtRequest{User: tx.Self().ID})
+	tx.CancelTold(nil, &pb.EndAgeDoubtRequest{})
+	user.AgeDoubts.Delete(tx)
+}
+
+// unsay keeps the row, so that the same report cannot be made again at once.
+func unsay(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error) {
+	key := pb.AgeReportKey{User: req.About}
+	if r := reports.Edit(tx, key); r.Reason != "" {
+		r.Reason = ""
+		reports.Put(tx, key, r)
+	}
+	return &pb.UnsayAgeResponse{}, nil
+}
+
+func file(tx *entity.Tx, req *pb.FileAgeDoubtRequest) (*pb.FileAgeDoubtResponse, error) {
+	if key := (pb.DoubtedPersonKey{User: req.User}); req.Person == nil {
+		doubtedPeople.Delete(tx, key)
+	} else {
+		doubtedPeople.Put(tx, key, req.Person)
+	}
+	return &pb.FileAgeDoubtResponse{}, nil
+}

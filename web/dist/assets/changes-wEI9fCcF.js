@@ -1,0 +1,1 @@
+export{n as confirmed}from"./changes-CG0m8D4Z.js";

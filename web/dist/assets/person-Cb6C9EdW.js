@@ -1,1 +1,0 @@
-export{t as Person}from"./person-B_3nwwj8.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-D7t1dLxz.js","assets/first-Cnm167aZ.js","assets/first-CbpEJM3N.css"])))=>i.map(i=>d[i]);
-import{Wt as e,rn as t}from"./first-Cnm167aZ.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-Prr8RVOi.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-D7t1dLxz.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-C6UyI8As.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};

@@ -1,0 +1,46 @@
+// A star and tags sort the person's friends. Only they see them.
+
+import { useSignal } from '@preact/signals';
+import { Icon } from '../look/icons.tsx';
+import { Switch } from '../look/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { t } from '../text/all.ts';
+import { allTags, friendOf, tag } from './friends.ts';
+import { say } from './words.ts';
+
+export function Tags({ id }: { id: string }) {
+  const { starred, tags = [] } = friendOf(id) ?? {};
+  return (
+    <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(tagging(id))}>
+      <Icon name="star" /><span class="grow">{say.starAndTags}</span><span class="small soft cut" dir="auto">{[...starred ? ['★'] : [], ...tags].join(' · ')}</span>
+    </button></li>
+  );
+}
+
+const tagging = (id: string) => () => {
+  const [starred, chosen, typed] = [useSignal(Boolean(friendOf(id)?.starred)), useSignal(friendOf(id)?.tags ?? []), useSignal('')];
+  const turn = (one: string) => { chosen.value = chosen.value.includes(one) ? chosen.value.filter((c) => c !== one) : [...chosen.value, one]; };
+  const keep = (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    tag(id, starred.value, [...new Set([...chosen.value, ...typed.value.split(/[,，、]/).map((one) => one.trim()).filter(Boolean)])]);
+  };
+  return (
+    <Sheet title={say.starAndTags}>
+      <ul class="rows"><Switch name={say.starred} hint={say.starredSays} on={starred.value} set={(on) => { starred.value = on; }} /></ul>
+      <form class="form" onSubmit={keep}>
+        <p class="small soft">{say.tagsSay}</p>
+        <TagChips on={(one) => chosen.value.includes(one)} turn={turn} />
+        <label class="field"><input placeholder={say.newTags} aria-label={say.newTags} dir="auto" autocomplete="off" value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
+        <footer class="ends"><button class="button main">{t.save}</button></footer>
+      </form>
+    </Sheet>
+  );
+};
+
+/** TagChips are all tags that the person has given to anybody. */
+export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (tag: string) => void }) => (allTags.value.length ? (
+  <div class="chosen tags" role="group" aria-label={say.tags}>
+    {allTags.value.map((one) => <button type="button" key={one} class={on(one) ? 'chip on' : 'chip'} aria-pressed={on(one)} onClick={() => turn(one)}><span class="cut" dir="auto">{one}</span></button>)}
+  </div>
+) : null);
