@@ -94,7 +94,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	n.pause = n.linger
 	n.hangups.listen()             // First, because until then the signal would end the process.
 	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
-	n.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	n.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
 	registry, err := newRegistry()
 	if err != nil {
 		return nil, err

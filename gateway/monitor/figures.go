@@ -23,6 +23,7 @@ const (
 	Overloaded  = "calls_overloaded"
 	CoresUsed   = "cores_used"
 	Cores       = "cores"
+	CoresIdle   = "cores_idle" // of the whole machine
 	Memory      = "memory_bytes"
 	Free        = "free_bytes"
 	Stored      = "store_bytes"
@@ -50,6 +51,7 @@ var sources = []struct {
 	{Overloaded, "kith_host_overloaded_total", increase},
 	{CoresUsed, "process_cpu_seconds_total", rate},
 	{Cores, "go_sched_gomaxprocs_threads", level},
+	{CoresIdle, idleSeconds, rate},
 	{Memory, "process_resident_memory_bytes", level},
 	{Free, "kith_storage_free_bytes", level},
 	{Stored, "kith_storage_disk_bytes", level},

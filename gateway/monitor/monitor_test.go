@@ -115,14 +115,15 @@ func TestAMetricThatIsGoneIsReportedAndNotZero(t *testing.T) {
 
 func TestNoticesSayWhyMessagesAreSlow(t *testing.T) {
 	for want, f := range map[string]Figures{
-		"[]":                 {Messages: 1, Refused: 9, SendMs: 3, DiskMs: 2, CoresUsed: 2, Cores: 2},
-		"wait for the disk":  {SendMs: 490, DiskMs: 2, DiskWorstMs: 200, CoresUsed: .1, Cores: 2},
-		"processor is busy":  {SendMs: 90, DiskWorstMs: 30, CoresUsed: 1.9, Cores: 2},
-		"cannot keep up":     {SendMs: 900, DiskWorstMs: 800, Stalls: 1},
-		"neither the disk":   {SendMs: 300, DiskWorstMs: 1, CoresUsed: .1, Cores: 2},
-		"does not answer":    {DiskHangsMs: 9000}, // No message has ended, so none was measured.
-		"None of the last 6": {Refused: 6, SendMs: 4},
-		"refused 7 calls":    {Overloaded: 7},
+		"[]":                  {Messages: 1, Refused: 9, SendMs: 3, DiskMs: 2, CoresUsed: 2, Cores: 2},
+		"wait for the disk":   {SendMs: 490, DiskMs: 2, DiskWorstMs: 200, CoresUsed: .1, Cores: 2},
+		"processor is busy":   {SendMs: 90, DiskWorstMs: 30, CoresUsed: 1.9, Cores: 2},
+		"other programs keep": {SendMs: 90, DiskWorstMs: 30, CoresUsed: .3, Cores: 2, CoresIdle: .01},
+		"cannot keep up":      {SendMs: 900, DiskWorstMs: 800, Stalls: 1},
+		"neither the disk":    {SendMs: 300, DiskWorstMs: 1, CoresUsed: .1, Cores: 2},
+		"does not answer":     {DiskHangsMs: 9000}, // No message has ended, so none was measured.
+		"None of the last 6":  {Refused: 6, SendMs: 4},
+		"refused 7 calls":     {Overloaded: 7},
 	} {
 		if got := f.notices(); len(got) > 1 || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%v: %v, want %q", f, got, want)

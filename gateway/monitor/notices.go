@@ -32,7 +32,7 @@ const (
 func (f Figures) notices() (all []Notice) {
 	say := func(what, why, page string) { all = append(all, Notice{What: what, Why: why, Page: page}) }
 	took := fmt.Sprintf("The slowest in a hundred take %.0f ms. ", f[SendMs])
-	switch {
+	switch idle, known := f[CoresIdle]; {
 	case f[DiskHangsMs] > hangsMs:
 		say("The disk does not answer", fmt.Sprintf("A write has been waiting for %.0f s. Nothing is acknowledged until it ends.", f[DiskHangsMs]/1000), "storage")
 	case f[SendMs] <= BudgetMs:
@@ -40,10 +40,12 @@ func (f Figures) notices() (all []Notice) {
 		say("Messages are slow: the store cannot keep up", took+"Writes wait while it sorts its files. A faster disk or a larger storage.mem_table_bytes helps.", "storage")
 	case f[CoresUsed] > busyCores*f[Cores] && f[Cores] > 0: // Then commits seem slow, too.
 		say("Messages are slow: the processor is busy", took+fmt.Sprintf("The server uses %.1f of %.0f cores.", f[CoresUsed], f[Cores]), "")
+	case known && idle < 1-busyCores:
+		say("Messages are slow: other programs keep the processor busy", took+fmt.Sprintf("No core of the machine is idle, and the server gets %.1f of them.", f[CoresUsed]), "")
 	case f[DiskWorstMs]*commitsOfSend > f[SendMs]:
 		say("Messages are slow: they wait for the disk", took+fmt.Sprintf("The slowest write took up to %.0f ms; a good disk needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskWorstMs]), "storage")
 	default:
-		say("Messages are slow", took+"It is neither the disk nor this server's use of the processor. Look at other programs on the machine, and at a webhook that checks messages.", "webhooks")
+		say("Messages are slow", took+"It is neither the disk nor the processor. Look at the machine's memory, and at a webhook that checks messages.", "webhooks")
 	}
 	if f[Refused] >= manyRefused && f[Messages] == 0 {
 		say("All messages are refused", fmt.Sprintf("None of the last %.0f was accepted.", f[Refused]), "log")
