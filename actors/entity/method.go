@@ -23,6 +23,7 @@ type Method struct {
 	readOnly bool
 	Pace     time.Duration // a caller is heard so often by one entity; 0: always
 	Urgent   bool          // a device is heard although others of its user ask too often
+	Borrows  int           // bytes of memory that a call may need besides its request
 	Always   bool          // people who do not meet a requirement may call it over HTTP
 	Since    uint32        // the Contract in which it came
 	Gateway  bool          // no entity runs it: the gateway answers it, over HTTP
@@ -87,6 +88,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	return &Method{
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
+		Borrows: int(op.GetBorrowsKib()) << 10,
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		creates: op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op

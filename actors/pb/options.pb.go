@@ -421,7 +421,10 @@ type Op struct {
 	AsTenant Op_Scope `protobuf:"varint,14,opt,name=as_tenant,json=asTenant,proto3,enum=kith.v1.Op_Scope" json:"as_tenant,omitempty"`
 	// A server key needs this scope to call the method as a user. Default: READ for a query, WRITE for
 	// a command.
-	AsUser        Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
+	AsUser Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
+	// A small request makes the method fetch up to so much data. While it runs, that counts against the
+	// memory of its caller, so that only a few run before their cost is known.
+	BorrowsKib    uint32 `protobuf:"varint,16,opt,name=borrows_kib,json=borrowsKib,proto3" json:"borrows_kib,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -559,6 +562,13 @@ func (x *Op) GetAsUser() Op_Scope {
 		return x.AsUser
 	}
 	return Op_SCOPE_UNSPECIFIED
+}
+
+func (x *Op) GetBorrowsKib() uint32 {
+	if x != nil {
+		return x.BorrowsKib
+	}
+	return 0
 }
 
 type EventType struct {
@@ -868,7 +878,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf7\x03\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x98\x04\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -885,7 +895,9 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\agateway\x18\f \x01(\bR\agateway\x12\x12\n" +
 	"\x04open\x18\r \x01(\bR\x04open\x12.\n" +
 	"\tas_tenant\x18\x0e \x01(\x0e2\x11.kith.v1.Op.ScopeR\basTenant\x12*\n" +
-	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\"e\n" +
+	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\x12\x1f\n" +
+	"\vborrows_kib\x18\x10 \x01(\rR\n" +
+	"borrowsKib\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

@@ -39,6 +39,7 @@ func (m *Op) CloneVT() *Op {
 	r.Open = m.Open
 	r.AsTenant = m.AsTenant
 	r.AsUser = m.AsUser
+	r.BorrowsKib = m.BorrowsKib
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -134,6 +135,13 @@ func (m *Op) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.BorrowsKib != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.BorrowsKib))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
 	}
 	if m.AsUser != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AsUser))
@@ -485,6 +493,9 @@ func (m *Op) SizeVT() (n int) {
 	}
 	if m.AsUser != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.AsUser))
+	}
+	if m.BorrowsKib != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.BorrowsKib))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -911,6 +922,25 @@ func (m *Op) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.AsUser |= Op_Scope(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field BorrowsKib", wireType)
+			}
+			m.BorrowsKib = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.BorrowsKib |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -69,6 +69,7 @@ func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *pr
 // bytes.
 func (d *Door) await(c *entity.Call, size int) (proto.Message, *problem) {
 	user := limit.UserOf(c.Caller)
+	size += c.Method.Borrows
 	if refused := d.requests.Hold(user, size); refused != nil {
 		return nil, refusal(refused)
 	}

@@ -223,7 +223,7 @@ func (s *Session) rpc(id uint32, req *protocol.RPCRequest) {
 	}
 	call, refusal := s.hub.Registry.NewCall(m, s.caller, body)
 	if refusal == nil && s.overfull() {
-		refusal = entity.Errorf(entity.Overloaded, "read the pending replies before you send more requests")
+		refusal = errUnread
 	}
 	if refusal != nil {
 		s.answer(id, m, entity.Result{Err: refusal})
@@ -241,6 +241,8 @@ func (s *Session) rpc(id uint32, req *protocol.RPCRequest) {
 	})
 }
 
+var errUnread = entity.Errorf(entity.Overloaded, "read the pending replies before you send more requests")
+
 // overfull reports whether more data is pending for the client than the budget of its queue
 // allows.
 func (s *Session) overfull() bool {
@@ -253,6 +255,9 @@ func (s *Session) overfull() bool {
 func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 	b := getBuffer()
 	defer b.release()
+	if r.Err == nil && m.ReadOnly() && s.overfull() { // Many were accepted at once. A query can be repeated.
+		r.Err = errUnread
+	}
 	if r.Err == nil {
 		if b.b, r.Err = s.appendResult(b.b, id, m, r.Reply); r.Err != nil && !m.ReadOnly() {
 			r.Err = entity.Errorf(entity.Unknown, "the command took effect, but %s", r.Err.Msg)
@@ -292,6 +297,7 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 // request needs, in bytes.
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 	h, user := s.hub, limit.UserOf(c.Caller)
+	size += c.Method.Borrows
 	if refused := h.Requests.Hold(user, size); refused != nil {
 		done(entity.Result{Err: refused})
 		return

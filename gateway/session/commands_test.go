@@ -1,6 +1,7 @@
 package session
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -210,4 +211,38 @@ func TestAnExpensiveQueryDelaysTheNextRequests(t *testing.T) {
 	l.rpc("Messages.History", `{"conversation_id":5}`)
 	w.settle()
 	expect(t, l.got(), "error 111")
+}
+
+func TestPagesThatDoNotFitAreRefusedAndTheSessionGoesOn(t *testing.T) {
+	const pages = 20
+	w := newWorld(t)
+	OutQueueBytes.Set(&w.policy, 64<<10)
+	l := w.open(wire.JSON)
+	l.connect("ann")
+	w.reply = func(*entity.Call) entity.Result {
+		return entity.Result{Reply: &pb.ListFriendsResponse{Cursor: strings.Repeat("x", 100<<10)}}
+	}
+	l.window = 0 // The replies come faster than the network takes them.
+	for range pages {
+		l.rpc("Friends.List", `{}`)
+	}
+	w.settle()
+	l.window = -1
+	l.session.Flush()
+	got := l.got()
+	if len(got) != pages || l.session.state != connected || !strings.HasPrefix(got[0], "result") || !strings.Contains(got[pages-1], "503") {
+		t.Errorf("%d replies, the last %.80q; want %d, the last of which is overloaded", len(got), got[len(got)-1], pages)
+	}
+}
+
+func TestOnlyAFewForwardsRunAtOnce(t *testing.T) {
+	w := newWorld(t)
+	l := w.open(wire.JSON)
+	l.connect("ann")
+	for i := range 100 {
+		l.rpc("Messages.Forward", fmt.Sprintf(`{"conversation_id":5,"to_conversation_id":6,"request_id":"%d","seqs":[1]}`, i))
+	}
+	if n := len(w.work); n == 0 || n > 16 {
+		t.Errorf("%d run before the first has been paid for, want 1 to 16", n)
+	}
 }
