@@ -11,7 +11,8 @@ import (
 // numbers, and what they could read before. Their dialogs are updated by tells.
 //
 // If the conversation is large, or if said is nil, no event is emitted: otherwise a hundred
-// thousand joins would fill the log. Enter then returns the seq of the last event.
+// thousand joins would fill the log. Enter then returns the seq of the last event, which is
+// BecameLarge if these members have made it so.
 func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins)
@@ -23,11 +24,17 @@ func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (u
 			return 0, err
 		}
 	}
-	info.Large = info.Large || int(info.Members) > largeAbove.Of(tx)
 	info.LatestFrom = max(info.LatestFrom, from)
 	Info.Put(tx, info)
 	seq := tx.Head().Seq
-	if said != nil && !info.Large {
+	switch {
+	case info.Large:
+	case int(info.Members) > largeAbove.Of(tx):
+		seq = tx.EmitUnsigned(&pb.BecameLarge{}) // While it is still small, so that all members get it.
+		info = Info.Edit(tx)
+		info.Large = true
+		Info.Put(tx, info)
+	case said != nil:
 		seq = tx.Emit(said)
 	}
 	for _, user := range users {

@@ -253,3 +253,24 @@ func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 		t.Error("neither sync has the dialog, want its message, a reset or an error")
 	}
 }
+
+// A device that does not know it would wait for events that only subscribers get.
+func TestASyncSaysThatAConversationHasBecomeLarge(t *testing.T) {
+	for _, create := range []func(*server, entity.Caller) uint64{
+		(*server).openGroup,
+		func(s *server, c entity.Caller) uint64 {
+			return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
+		},
+	} {
+		s, alice := newServer(t), caller(1, "alice")
+		join := &pb.JoinRequest{ConversationId: create(s, alice)}
+		for i := range 499 {
+			do[*pb.JoinResponse](s, caller(1, fmt.Sprint("member", i)), "Groups.Join", join)
+		}
+		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		do[*pb.JoinResponse](s, caller(1, "last"), "Groups.Join", join)
+		if got, _, _ := s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Dialog.Info.Large {
+			t.Errorf("the sync has %v, want a large conversation", got)
+		}
+	}
+}

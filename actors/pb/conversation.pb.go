@@ -229,7 +229,45 @@ func (x Conversation_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conversation_Type.Descriptor instead.
 func (Conversation_Type) EnumDescriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5, 0}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6, 0}
+}
+
+// BecameLarge is the last event that all members get without a subscription: the conversation has so
+// many of them now that its events are only sent to subscribers.
+type BecameLarge struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BecameLarge) Reset() {
+	*x = BecameLarge{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BecameLarge) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BecameLarge) ProtoMessage() {}
+
+func (x *BecameLarge) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BecameLarge.ProtoReflect.Descriptor instead.
+func (*BecameLarge) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
 }
 
 // An Interval is a closed range of seqs. If `through` is 0, the range has no end yet.
@@ -243,7 +281,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +293,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +306,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Interval) GetFrom() uint64 {
@@ -307,7 +345,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +357,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +370,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{1}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Member) GetNumber() uint32 {
@@ -395,7 +433,7 @@ type Present struct {
 
 func (x *Present) Reset() {
 	*x = Present{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +445,7 @@ func (x *Present) String() string {
 func (*Present) ProtoMessage() {}
 
 func (x *Present) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +458,7 @@ func (x *Present) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Present.ProtoReflect.Descriptor instead.
 func (*Present) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{2}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Present) GetFrom() uint64 {
@@ -440,7 +478,7 @@ type Staff struct {
 
 func (x *Staff) Reset() {
 	*x = Staff{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +490,7 @@ func (x *Staff) String() string {
 func (*Staff) ProtoMessage() {}
 
 func (x *Staff) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +503,7 @@ func (x *Staff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staff.ProtoReflect.Descriptor instead.
 func (*Staff) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
 }
 
 // MemberNumber finds a member by number.
@@ -479,7 +517,7 @@ type MemberNumber struct {
 
 func (x *MemberNumber) Reset() {
 	*x = MemberNumber{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -491,7 +529,7 @@ func (x *MemberNumber) String() string {
 func (*MemberNumber) ProtoMessage() {}
 
 func (x *MemberNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -504,7 +542,7 @@ func (x *MemberNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberNumber.ProtoReflect.Descriptor instead.
 func (*MemberNumber) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MemberNumber) GetUserId() string {
@@ -562,7 +600,7 @@ type Conversation struct {
 
 func (x *Conversation) Reset() {
 	*x = Conversation{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -574,7 +612,7 @@ func (x *Conversation) String() string {
 func (*Conversation) ProtoMessage() {}
 
 func (x *Conversation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -587,7 +625,7 @@ func (x *Conversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversation.ProtoReflect.Descriptor instead.
 func (*Conversation) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Conversation) GetType() Conversation_Type {
@@ -759,7 +797,7 @@ type Permissions struct {
 
 func (x *Permissions) Reset() {
 	*x = Permissions{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +809,7 @@ func (x *Permissions) String() string {
 func (*Permissions) ProtoMessage() {}
 
 func (x *Permissions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +822,7 @@ func (x *Permissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Permissions.ProtoReflect.Descriptor instead.
 func (*Permissions) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Permissions) GetSend() Role {
@@ -824,7 +862,7 @@ type Hidden struct {
 
 func (x *Hidden) Reset() {
 	*x = Hidden{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +874,7 @@ func (x *Hidden) String() string {
 func (*Hidden) ProtoMessage() {}
 
 func (x *Hidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +887,7 @@ func (x *Hidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hidden.ProtoReflect.Descriptor instead.
 func (*Hidden) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
 }
 
 // A HiddenCount contains the number of members who deleted a message for themselves. When all
@@ -864,7 +902,7 @@ type HiddenCount struct {
 
 func (x *HiddenCount) Reset() {
 	*x = HiddenCount{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +914,7 @@ func (x *HiddenCount) String() string {
 func (*HiddenCount) ProtoMessage() {}
 
 func (x *HiddenCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +927,7 @@ func (x *HiddenCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenCount.ProtoReflect.Descriptor instead.
 func (*HiddenCount) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HiddenCount) GetMembers() uint32 {
@@ -921,7 +959,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +971,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +984,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Marked) GetBits() []byte {
@@ -968,7 +1006,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +1018,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +1031,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Expired) GetSeq() uint64 {
@@ -1022,7 +1060,7 @@ type HiddenLately struct {
 
 func (x *HiddenLately) Reset() {
 	*x = HiddenLately{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1072,7 @@ func (x *HiddenLately) String() string {
 func (*HiddenLately) ProtoMessage() {}
 
 func (x *HiddenLately) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1085,7 @@ func (x *HiddenLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenLately.ProtoReflect.Descriptor instead.
 func (*HiddenLately) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HiddenLately) GetStamp() uint64 {
@@ -1068,7 +1106,9 @@ var File_actors_conversation_conversation_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"8\n" +
+	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x19\n" +
+	"\vBecameLarge:\n" +
+	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\xcc\x02\n" +
@@ -1170,30 +1210,31 @@ func file_actors_conversation_conversation_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_actors_conversation_conversation_proto_goTypes = []any{
 	(Role)(0),              // 0: kith.v1.Role
 	(Side)(0),              // 1: kith.v1.Side
 	(JoinRule)(0),          // 2: kith.v1.JoinRule
 	(Conversation_Type)(0), // 3: kith.v1.Conversation.Type
-	(*Interval)(nil),       // 4: kith.v1.Interval
-	(*Member)(nil),         // 5: kith.v1.Member
-	(*Present)(nil),        // 6: kith.v1.Present
-	(*Staff)(nil),          // 7: kith.v1.Staff
-	(*MemberNumber)(nil),   // 8: kith.v1.MemberNumber
-	(*Conversation)(nil),   // 9: kith.v1.Conversation
-	(*Permissions)(nil),    // 10: kith.v1.Permissions
-	(*Hidden)(nil),         // 11: kith.v1.Hidden
-	(*HiddenCount)(nil),    // 12: kith.v1.HiddenCount
-	(*Marked)(nil),         // 13: kith.v1.Marked
-	(*Expired)(nil),        // 14: kith.v1.Expired
-	(*HiddenLately)(nil),   // 15: kith.v1.HiddenLately
+	(*BecameLarge)(nil),    // 4: kith.v1.BecameLarge
+	(*Interval)(nil),       // 5: kith.v1.Interval
+	(*Member)(nil),         // 6: kith.v1.Member
+	(*Present)(nil),        // 7: kith.v1.Present
+	(*Staff)(nil),          // 8: kith.v1.Staff
+	(*MemberNumber)(nil),   // 9: kith.v1.MemberNumber
+	(*Conversation)(nil),   // 10: kith.v1.Conversation
+	(*Permissions)(nil),    // 11: kith.v1.Permissions
+	(*Hidden)(nil),         // 12: kith.v1.Hidden
+	(*HiddenCount)(nil),    // 13: kith.v1.HiddenCount
+	(*Marked)(nil),         // 14: kith.v1.Marked
+	(*Expired)(nil),        // 15: kith.v1.Expired
+	(*HiddenLately)(nil),   // 16: kith.v1.HiddenLately
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Member.role:type_name -> kith.v1.Role
-	4,  // 1: kith.v1.Member.readable:type_name -> kith.v1.Interval
+	5,  // 1: kith.v1.Member.readable:type_name -> kith.v1.Interval
 	3,  // 2: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
-	10, // 3: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
+	11, // 3: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
 	2,  // 4: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
 	0,  // 5: kith.v1.Permissions.send:type_name -> kith.v1.Role
 	0,  // 6: kith.v1.Permissions.invite:type_name -> kith.v1.Role
@@ -1218,7 +1259,7 @@ func file_actors_conversation_conversation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_conversation_conversation_proto_rawDesc), len(file_actors_conversation_conversation_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

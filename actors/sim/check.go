@@ -115,9 +115,12 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	c.queued.effects = append(c.queued.effects, c.oracle.timed(b, j, turn, out), c.oracle.forwarded(j, out), c.oracle.sided(ref, j, turn, out))
 	for _, e := range out.Events {
 		c.known[e] = cl
+		if becameLarge(e) { // Those who have made it so get the event.
+			c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes, true))
+		}
 		c.queued.effects = append(c.queued.effects, c.oracle.event(e), c.oracle.heeded(e, turn))
 	}
-	c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes), c.oracle.markers(ref, out.Writes), c.oracle.signalled(ref, j, out), c.oracle.paged(ref, j, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes, false), c.oracle.markers(ref, out.Writes), c.oracle.signalled(ref, j, out), c.oracle.paged(ref, j, out))
 }
 
 // compare repeats the Step on the model, with an empty cache.

@@ -21,8 +21,8 @@ type membership struct {
 }
 
 // rows returns a function that learns from the rows of a Step. It runs after those for the
-// events.
-func (o *oracle) rows(ref entity.Ref, writes []entity.Write) func() {
+// events, or with grows before the one that says that the conversation has become large.
+func (o *oracle) rows(ref entity.Ref, writes []entity.Write, grows bool) func() {
 	var written []membership
 	for _, w := range writes {
 		m := &pb.Member{}
@@ -37,14 +37,14 @@ func (o *oracle) rows(ref entity.Ref, writes []entity.Write) func() {
 	}
 	return func() {
 		if len(written) > 0 {
-			o.placed(o.talk(ref), written)
+			o.placed(o.talk(ref), written, grows)
 		}
 	}
 }
 
 // placed compares the rows of members with the events so far.
-func (o *oracle) placed(t *talk, written []membership) {
-	unseen := ""
+func (o *oracle) placed(t *talk, written []membership, grows bool) {
+	unseen, large := "", t.large
 	for _, m := range written {
 		in := m.role != pb.Role_ROLE_UNSPECIFIED
 		switch {
@@ -63,6 +63,14 @@ func (o *oracle) placed(t *talk, written []membership) {
 	if o.resize(t); unseen != "" && !t.large && !t.channel {
 		o.w.fail("%s: %s has joined, but there is no event for it", t.ref, unseen)
 	}
+	if grew := t.large && !large; grew != grows {
+		o.w.fail("%s: it has become large: %v; an event says so: %v", t.ref, grew, grows)
+	}
+}
+
+func becameLarge(e *entity.Event) bool {
+	_, is := e.Body.(*pb.BecameLarge)
+	return is
 }
 
 // returned checks that users who join are not banned. An invitation by an admin lifts the ban.

@@ -122,7 +122,7 @@ func (o *oracle) event(e *entity.Event) func() {
 		large := t.large
 		o.keeping(t, e, body)
 		o.learn(t, e, body)
-		o.heard(t, e, large)
+		o.heard(t, e, large && !becameLarge(e))
 		if o.resize(t); t.large && !large {
 			o.w.fail("%s: event %d (%s) makes the conversation large, so it must not be in the log", e.Ref, e.Seq, e.Type.Name)
 		}

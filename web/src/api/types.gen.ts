@@ -567,6 +567,7 @@ export type Command = Exclude<keyof Methods, Query>;
 
 /** The body of each type of event. */
 export interface Events {
+  BecameLarge: BecameLarge;
   ExportAsked: ExportAsked;
   ExportStopped: ExportStopped;
   ExportTaken: ExportTaken;
@@ -705,6 +706,12 @@ export type JoinRule =
   | 'INVITED'
   /** Also anybody who knows the id of the conversation. */
   | 'OPEN';
+
+/**
+ * BecameLarge is the last event that all members get without a subscription: the conversation has so
+ * many of them now that its events are only sent to subscribers.
+ */
+export type BecameLarge = Record<string, never>;
 
 export type ConversationType =
   | 'TYPE_UNSPECIFIED'

@@ -74,7 +74,7 @@ function happened(conversation: number, event: Event) {
 const touchesList = new Set<Event['type']>([
   'DialogJoined', 'DialogLeft', 'DialogChanged', 'MessagesHidden', 'Mentioned', 'MessageRevoked', 'MessagesExpired', 'GroupChanged',
   'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'MemberJoined', 'MembersJoined', 'MemberLeft', 'MemberRemoved', 'SubscriberLeft',
-  'GroupDissolved', 'AutoDeleteChanged', 'ProtectionChanged',
+  'GroupDissolved', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged',
 ]);
 
 /** own is an event of the person's own log. */

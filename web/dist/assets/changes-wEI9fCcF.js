@@ -1,1 +1,0 @@
-export{n as confirmed}from"./changes-CG0m8D4Z.js";

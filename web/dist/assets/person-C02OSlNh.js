@@ -1,0 +1,1 @@
+export{t as Person}from"./person-C6dyC0Lv.js";

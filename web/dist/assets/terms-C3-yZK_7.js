@@ -1,0 +1,1 @@
+export{t as Accept,n as Terms}from"./terms-B4B2Z3q0.js";
