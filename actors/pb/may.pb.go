@@ -456,6 +456,7 @@ type SavedContact struct {
 	LastName      string                 `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`             // Unix milliseconds.
 	Imported      bool                   `protobuf:"varint,5,opt,name=imported,proto3" json:"imported,omitempty"` // They were found by their phone number, and have the name in the address book.
+	Newcomer      bool                   `protobuf:"varint,6,opt,name=newcomer,proto3" json:"newcomer,omitempty"` // They were not found at the import, but later. Apps say for some days that they have joined.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -525,6 +526,13 @@ func (x *SavedContact) GetImported() bool {
 	return false
 }
 
+func (x *SavedContact) GetNewcomer() bool {
+	if x != nil {
+		return x.Newcomer
+	}
+	return false
+}
+
 var File_actors_user_may_proto protoreflect.FileDescriptor
 
 const file_actors_user_may_proto_rawDesc = "" +
@@ -545,14 +553,15 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
 	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
-	"\x04tags\x18\x04 \x03(\tR\x04tags:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\xf3\x01\n" +
+	"\x04tags\x18\x04 \x03(\tR\x04tags:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\x8f\x02\n" +
 	"\fSavedContact\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x02 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
-	"\bimported\x18\x05 \x01(\bR\bimported:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xc5\x01\n" +
+	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xc5\x01\n" +
 	"\x03Act\x12\x13\n" +
 	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +

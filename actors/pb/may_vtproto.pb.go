@@ -107,6 +107,7 @@ func (m *SavedContact) CloneVT() *SavedContact {
 	r.LastName = m.LastName
 	r.At = m.At
 	r.Imported = m.Imported
+	r.Newcomer = m.Newcomer
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -350,6 +351,16 @@ func (m *SavedContact) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Newcomer {
+		i--
+		if m.Newcomer {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.Imported {
 		i--
 		if m.Imported {
@@ -487,6 +498,9 @@ func (m *SavedContact) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
 	}
 	if m.Imported {
+		n += 2
+	}
+	if m.Newcomer {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -1105,6 +1119,26 @@ func (m *SavedContact) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Imported = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Newcomer", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Newcomer = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

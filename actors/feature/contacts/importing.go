@@ -127,7 +127,7 @@ func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRespo
 	found := false
 	for i, one := range entity.AskAll[*pb.FindNumberResponse](tx, each) {
 		if one.Err == nil && one.Reply.UserId != "" { // Who cannot be read now is looked for again later.
-			found = discover(tx, numbers[i], one.Reply.UserId) || found
+			found = discover(tx, numbers[i], one.Reply.UserId, req.Numbers == nil) || found
 		}
 	}
 	if found {
@@ -155,7 +155,8 @@ func missing(tx *entity.Tx, after string) (numbers []string, next string) {
 }
 
 // discover adds somebody who was found to the contacts, and reports whether that has changed them.
-func discover(tx *entity.Tx, number, id string) bool {
+// later means that an earlier search has not found them.
+func discover(tx *entity.Tx, number, id string, later bool) bool {
 	key := pb.ImportedContactKey{Number: number}
 	row := imported.Edit(tx, key)
 	if !imported.Has(tx, key) || row.UserId == id || id == tx.Caller().User {
@@ -168,7 +169,7 @@ func discover(tx *entity.Tx, number, id string) bool {
 		return false
 	}
 	user.Contacts.Put(tx, contact, &pb.SavedContact{
-		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true,
+		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true, Newcomer: later,
 	})
 	user.Retie(tx, contact.User)
 	return true

@@ -91,8 +91,19 @@ func inviters(v entity.Viewer) []uint32 {
 	return append([]uint32{row.By}, row.Earlier...)
 }
 
-// isInvited reports whether the caller has an invitation from somebody who is still a member.
-func isInvited(v entity.Viewer) bool { return anyIsMember(v, inviters(v)) }
+// isInvited reports whether the caller has an invitation from somebody who is still a member, and has
+// not blocked them since.
+func isInvited(v entity.Viewer) bool {
+	var each []*pb.PersonStandingRequest
+	for _, number := range inviters(v) {
+		if m, there := conversation.Member(v, conversation.Name(v, number)); there {
+			each = append(each, &pb.PersonStandingRequest{UserId: m.UserId})
+		}
+	}
+	return slices.ContainsFunc(entity.AskAll[*pb.PersonStandingResponse](v, each), func(a entity.Answer[*pb.PersonStandingResponse]) bool {
+		return a.Err == nil && !a.Reply.Blocks
+	})
+}
 
 func anyIsMember(v entity.Viewer, numbers []uint32) bool {
 	return slices.ContainsFunc(numbers, func(number uint32) bool {

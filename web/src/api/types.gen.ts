@@ -1265,6 +1265,8 @@ export interface SavedContact {
   at?: number;
   /** They were found by their phone number, and have the name in the address book. */
   imported?: boolean;
+  /** They were not found at the import, but later. Apps say for some days that they have joined. */
+  newcomer?: boolean;
 }
 
 export interface SaveContactRequest {

@@ -1,5 +1,6 @@
 // Whom the person has saved, and by which names they know them. Nobody else sees these names.
 
+import { computed } from '@preact/signals';
 import type { SavedContact } from '../api/types.gen.ts';
 import { everyPage, mine, type Deed } from '../store/mine.ts';
 import { learn, person } from '../store/state.ts';
@@ -18,6 +19,11 @@ export const contacts = mine<readonly SavedContact[]>({
     return { items, cursor: next };
   }),
 });
+
+const newFor = 7 * 86_400_000;
+
+/** newcomers are the people from the address book who have joined lately. */
+export const newcomers = computed(() => new Set(contacts.value.filter((c) => c.newcomer && c.at! > Date.now() - newFor).map((c) => c.user_id)));
 
 interface Named { first_name: string; last_name: string }
 

@@ -21,7 +21,7 @@ import { go, route, toPerson } from '../route.ts';
 import { nameOf, person, type Person } from '../store/state.ts';
 import { language, t } from '../text/all.ts';
 import { hasAll, wordsOf } from '../text/search.ts';
-import { contacts } from './contacts.ts';
+import { contacts, newcomers } from './contacts.ts';
 import { allTags, friendOf, friends } from './friends.ts';
 import { asking } from './pending.ts';
 import { TagChips } from './tags.tsx';
@@ -37,6 +37,7 @@ type Kind = keyof typeof kinds;
 
 const tagsOf = (p: Person) => friendOf(p.user_id)?.tags ?? [];
 const starred = (p: Person) => Boolean(friendOf(p.user_id)?.starred);
+const rank = (p: Person) => (newcomers.value.has(p.user_id) ? 0 : starred(p) ? 1 : 2);
 
 export function People() {
   const who = route.value.at === 'people' ? route.value.who : '';
@@ -61,7 +62,7 @@ function List({ who }: { who: string }) {
   const known = [...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value))].map(person);
   const shown = known.filter((p) => !p.gone).filter(kinds[kind.value])
     .filter((p) => (!wanted || tagsOf(p).includes(wanted)) && hasAll([nameOf(p), p.username, ...tagsOf(p)].join(' '), words))
-    .sort((a, b) => Number(starred(b)) - Number(starred(a)) || nameOf(a).localeCompare(nameOf(b), language.value));
+    .sort((a, b) => rank(a) - rank(b) || nameOf(a).localeCompare(nameOf(b), language.value));
   return (
     <section class="side" aria-label={t.people}>
       <header class="bar">
@@ -80,7 +81,7 @@ function List({ who }: { who: string }) {
       {inRequests || shown.length ? (
         <ul class="dialogs scroll" {...oneStop}>
           {inRequests ? requests.map((r) => <li key={r.user_id}><Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || say.wantsFriend('')} /></li>)
-            : shown.map((p) => <li key={p.user_id}><Row person={p} here={p.user_id === who} /></li>)}
+            : shown.map((p) => <li key={p.user_id}><Row person={p} here={p.user_id === who} says={newcomers.value.has(p.user_id) ? say.hasJoined : undefined} /></li>)}
         </ul>
       ) : <div class="nothing grow"><Icon name="people" /><h2>{words.length ? t.nothingFound : say.nobodyOf[kind.value]}</h2><button class="button main" onClick={find}>{say.findSomebody}</button></div>}
     </section>

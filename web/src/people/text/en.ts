@@ -122,6 +122,7 @@ export const en = {
   whichPeople: 'Which people',
   peopleKinds: { all: 'All', friends: 'Friends', contacts: 'Contacts' },
   nobodyOf: { all: 'Nobody yet', friends: 'No friends yet', contacts: 'No contacts yet' },
+  hasJoined: 'New here, from your address book',
   isFriend: 'friend',
   isBlocked: 'blocked',
   saveContact: 'Save to contacts',

@@ -125,6 +125,7 @@ export const ru: Words = {
   whichPeople: 'Какие люди',
   peopleKinds: { all: 'Все', friends: 'Друзья', contacts: 'Контакты' },
   nobodyOf: { all: 'Пока никого', friends: 'Пока нет друзей', contacts: 'Пока нет контактов' },
+  hasJoined: 'Из вашей адресной книги: теперь здесь',
   isFriend: 'друг',
   isBlocked: 'заблокирован',
   saveContact: 'Сохранить в контакты',

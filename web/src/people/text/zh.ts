@@ -124,6 +124,7 @@ export const zh: Words = {
   whichPeople: '显示哪些人',
   peopleKinds: { all: '全部', friends: '好友', contacts: '联系人' },
   nobodyOf: { all: '还没有人', friends: '还没有好友', contacts: '还没有联系人' },
+  hasJoined: '你通讯录中的这位联系人刚刚加入',
   isFriend: '好友',
   isBlocked: '已屏蔽',
   saveContact: '保存到联系人',

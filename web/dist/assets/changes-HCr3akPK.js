@@ -1,0 +1,1 @@
+export{n as confirmed}from"./changes-LOyr57hY.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-C6dyC0Lv.js";

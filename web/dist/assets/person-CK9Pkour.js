@@ -1,0 +1,1 @@
+export{t as Person}from"./person-CX_2pfY_.js";

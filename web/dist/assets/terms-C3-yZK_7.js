@@ -1,1 +1,0 @@
-export{t as Accept,n as Terms}from"./terms-B4B2Z3q0.js";
