@@ -43,6 +43,22 @@ func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (u
 	return seq, nil
 }
 
+// TakingPart returns those of some users who are members, and have shown that they want to be: they have
+// joined by themselves, or have written something. An app brings together whom it likes.
+func TakingPart(v entity.Viewer, users []string) (they []string) {
+	for _, user := range users {
+		m, there := Member(v, user)
+		if there && m.Added {
+			marker, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
+			there = marker.GetWrote() != 0
+		}
+		if there {
+			they = append(they, user)
+		}
+	}
+	return they
+}
+
 // maxIntervals is how often somebody can rejoin a conversation that hides its history from
 // new members. Their row has an interval for each time.
 const maxIntervals = 256
@@ -66,6 +82,7 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, from 
 	key, m := enroll(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal = tx.Head().Ordinal
+	m.Added = info.Type == pb.Conversation_GROUP && user != tx.Caller().User && tx.Caller().Key() == ""
 	m.Readable = open(m.Readable, from)
 	putMember(tx, key, m)
 	Present.Put(tx, pb.PresentKey(key), &pb.Present{From: m.Readable[len(m.Readable)-1].From})

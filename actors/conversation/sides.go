@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"cmp"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -58,6 +60,10 @@ func SideOf(v entity.Viewer, m *pb.Member) pb.Side {
 // now on. gone removes the dialog of the member.
 func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	info := Info.Edit(tx)
+	if peer := Peer(tx, m); gone && present(m) && peer != nil && succeeds(tx, peer) {
+		gone = false // It is the chat with an erased person again.
+		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
+	}
 	switch closed := side == pb.Side_CLOSED; {
 	case closed && present(m):
 		shut(tx, info, m.UserId)
@@ -199,20 +205,25 @@ func ReadShown(v *entity.View, m *pb.Member) Place {
 
 // Clear deletes all messages of a direct conversation, however many there are, and emits
 // MessagesExpired, from which on both people read. It returns the seq of this event, or 0 if the
-// caller has no messages. Whoever has a closed side keeps what they could read.
+// caller has no messages. Whoever has a closed side keeps what they could read, and everybody keeps
+// what they had with an erased person whose id the caller has.
 func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	head, kept := tx.Head(), uint64(0)
 	if firstMessage(tx, me.Readable[0].From).Seq == 0 {
 		return 0
 	}
-	info := Info.Edit(tx)
+	info, earlier := Info.Edit(tx), uint64(0)
+	if succeeds(tx, me) {
+		earlier = me.Readable[0].From - 1
+		kept = earlier
+	}
 	for key, m := range Members.Scan(tx, nil) {
 		if !present(m) {
-			kept = entity.Reach{Intervals: m.Readable}.Last(head.Seq)
+			kept = max(kept, entity.Reach{Intervals: m.Readable}.Last(head.Seq))
 			continue
 		}
 		m = m.CloneVT()
-		m.Readable, m.Since, m.JoinedOrdinal = []*pb.Interval{{From: head.Seq + 1}}, head.Seq, head.Ordinal
+		m.Readable, m.Since, m.JoinedOrdinal = append(upTo(m.Readable, earlier), &pb.Interval{From: head.Seq + 1}), head.Seq, head.Ordinal
 		putMember(tx, key, m)
 		Present.Put(tx, pb.PresentKey(key), &pb.Present{From: head.Seq + 1})
 	}
@@ -227,7 +238,24 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 		tx.Forget(kept+1, head.Seq)
 	}
 	// All of them, because nobody will receive earlier events about messages that have expired.
-	return tx.EmitUnsigned(&pb.MessagesExpired{From: 1, Through: head.Seq})
+	return tx.EmitUnsigned(&pb.MessagesExpired{From: earlier + 1, Through: head.Seq})
+}
+
+// upTo returns the parts of some intervals that end with a seq at the latest.
+func upTo(all []*pb.Interval, seq uint64) (parts []*pb.Interval) {
+	for _, in := range all {
+		if in.From <= seq {
+			parts = append(parts, &pb.Interval{From: in.From, Through: min(cmp.Or(in.Through, seq), seq)})
+		}
+	}
+	return parts
+}
+
+// succeeds reports whether a member has the id of an erased person with whom the other one had this
+// conversation.
+func succeeds(v entity.Viewer, m *pb.Member) bool {
+	peer := Peer(v, m)
+	return m.Number > 2 && peer != nil && peer.Number < m.Number
 }
 
 // FirstDeleted returns the seq from which the messages of an event are really deleted. After Clear,

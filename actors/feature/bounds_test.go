@@ -28,6 +28,9 @@ func (s *server) texts(c entity.Caller, conversation uint64) (all []string) {
 	page := do[*pb.HistoryResponse](s, c, "Messages.History", &pb.HistoryRequest{ConversationId: conversation, Limit: 100})
 	for _, e := range page.Events {
 		sent := &pb.MessageSent{}
+		if e.Type == holeType {
+			continue
+		}
 		if err := sent.UnmarshalVT(e.Body); err != nil {
 			s.t.Fatal(err)
 		}

@@ -129,8 +129,10 @@ func TestAMinorIsToldWhyStrangersSeeLess(t *testing.T) {
 func TestARuleWithTenThousandExceptionsIsNoDearerToAsk(t *testing.T) {
 	const most, atOnce = 10_000, 100
 	s := newServer(t)
-	s.limit("max_privacy_exceptions", most)
-	s.limit("step_reads", 2000) // The smallest policy: nothing may read all of them.
+	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf("max_privacy_exceptions").Set(&policy, most)
+	entity.StepReads.Set(&policy, 2000) // The least, so nothing may read all of them.
+	s.Policy(policy)
 	ann, first, other := s.signUp("ann"), s.signUp("p0"), s.signUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
 	req := &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, Rule: pb.ExceptPrivacyRequest_REFUSED}

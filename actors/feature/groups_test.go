@@ -75,6 +75,7 @@ func TestAnAdminTakesAnInvitationBack(t *testing.T) {
 
 func TestAsManyPeopleAsAllowedCanBeInvited(t *testing.T) {
 	s := newServer(t)
+	s.limit("max_invitations_per_day", 2000)
 	alice := caller(1, "alice")
 	team := s.openGroup(alice)
 	for page := range 10 {

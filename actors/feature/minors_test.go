@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -48,5 +49,143 @@ func TestAChildDoesNotLockOutEverybodyWhoseDeviceIsCalledPhone(t *testing.T) {
 	_, child := s.born("kim", "2022-06-15")
 	if _, adult := s.born("ann", "1980-01-02"); !child || adult {
 		t.Errorf("refused: the child %v, the adult %v; want only the child", child, adult)
+	}
+}
+
+const adult = "1990-01-02"
+
+var moderator = entity.KeyCaller(1, "app", "")
+
+func (s *server) report(by, of entity.Caller, reason string) {
+	s.t.Helper()
+	do[*pb.ReportAgeResponse](s, by, "Ages.Report", &pb.ReportAgeRequest{UserId: of.User, Reason: reason})
+}
+
+func (s *server) reports(of entity.Caller) *pb.AgeReportsResponse {
+	s.t.Helper()
+	return do[*pb.AgeReportsResponse](s, moderator, "Ages.Reports", &pb.AgeReportsRequest{UserId: of.User})
+}
+
+// contacts returns three people whom somebody has saved.
+func (s *server) contacts(of entity.Caller) (all []entity.Caller) {
+	for i := range 3 {
+		c, _ := s.born(fmt.Sprint("contact", i), adult)
+		do[*pb.SaveContactResponse](s, of, "Contacts.Save", &pb.SaveContactRequest{UserId: c.User, FirstName: c.User})
+		all = append(all, c)
+	}
+	return all
+}
+
+func TestFriendsWhoHaveLetThemselvesInFreezeNobody(t *testing.T) {
+	for rule, want := range map[pb.FriendRules_Rule]bool{pb.FriendRules_AT_ONCE: false, pb.FriendRules_CONFIRM: true} {
+		s := withAges(t)
+		ann, _ := s.born("ann", adult)
+		do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: rule})
+		for i := range 3 {
+			friend, _ := s.born(fmt.Sprint("friend", i), adult)
+			do[*pb.AskFriendResponse](s, friend, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
+			do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: friend.User})
+			s.report(friend, ann, "a child")
+		}
+		if frozen := s.reports(ann).FrozenUntil != 0; frozen != want {
+			t.Errorf("%s: frozen = %v, want %v", rule, frozen, want)
+		}
+	}
+}
+
+func TestReportsFreezeAnAccountOnlyOnce(t *testing.T) {
+	s := withAges(t)
+	ann, _ := s.born("ann", adult)
+	all := s.contacts(ann)
+	for _, want := range []bool{true, false} {
+		for _, c := range all {
+			s.report(c, ann, "a child")
+		}
+		if got := s.reports(ann); len(got.Reports) != 3 || got.FrozenUntil != 0 != want {
+			t.Errorf("%v, want three reports, and frozen = %v", got, want)
+		}
+		s.after(15 * 24 * time.Hour)
+	}
+}
+
+func TestReportsOfPeopleWhoAreNoLongerCloseFreezeNobody(t *testing.T) {
+	s := withAges(t)
+	ann, _ := s.born("ann", adult)
+	all := s.contacts(ann)
+	s.report(all[0], ann, "a child")
+	s.report(all[1], ann, "a child")
+	s.block(ann, all[0])
+	if s.report(all[2], ann, "a child"); s.reports(ann).FrozenUntil != 0 {
+		t.Error("ann is frozen")
+	}
+}
+
+func TestLaterReportsBuryNoEarlierOneAndARepeatArrives(t *testing.T) {
+	s := withAges(t)
+	kim, _ := s.born("kim", adult)
+	teacher := s.signUp("teacher")
+	s.report(teacher, kim, "in my class")
+	for i := range 20 {
+		s.report(s.signUp(fmt.Sprint("noise", i)), kim, "lol")
+	}
+	if got := s.reports(kim).Reports; got[0].Reason != "in my class" {
+		t.Errorf("the reports are %v", got)
+	}
+	do[*pb.DismissAgeReportsResponse](s, moderator, "Ages.Dismiss", &pb.DismissAgeReportsRequest{UserId: "kim"})
+	if s.report(teacher, kim, "here is proof"); len(s.reports(kim).Reports) != 1 {
+		t.Error("a report with new evidence has not arrived")
+	}
+}
+
+func TestACorrectedAgeOutlastsTheTokenThatWasWrong(t *testing.T) {
+	s := withAges(t)
+	kim := caller(1, "kim")
+	connect := &pb.ConnectDeviceRequest{BirthDate: 19900102}
+	s.callInside(kim, "Devices.Connect", connect)
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
+	if s.callInside(kim, "Devices.Connect", connect); s.reports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.reports(kim).Band)
+	}
+}
+
+func TestAnErasedChildIsRefusedOnTheirDeviceAndNobodyElseIsErased(t *testing.T) {
+	s := withAges(t)
+	kim, again := caller(1, "kim"), caller(1, "kim2")
+	kim.Device, again.Device = "4f1c09b27ad3e865", "4f1c09b27ad3e865"
+	declare := &pb.DeclareAgeRequest{BirthDate: adult, Country: "US"}
+	s.callInside(kim, "Devices.Connect", &pb.ConnectDeviceRequest{})
+	do[*pb.DeclareAgeResponse](s, kim, "Ages.Declare", declare)
+	if _, refused := s.try(moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15", Erase: true}); refused == nil {
+		t.Error("the operator wanted to erase somebody who is old enough, and was not told that")
+	}
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2016-06-15", Erase: true})
+	if do[*pb.DeclareAgeResponse](s, again, "Ages.Declare", declare).RefusedUntil == 0 {
+		t.Error("the child is back as an adult")
+	}
+}
+
+func TestStrangersLoseWhatTheyHadBegunWithSomebodyWhoTurnsOutToBeAMinor(t *testing.T) {
+	s := withAges(t)
+	kim, _ := s.born("kim", adult)
+	asker, _ := s.born("asker", adult)
+	writer, _ := s.born("writer", adult)
+	aunt, _ := s.born("aunt", adult)
+	opens := func(c entity.Caller) uint64 {
+		return do[*pb.OpenDirectResponse](s, c, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
+	}
+	chats := []uint64{opens(asker)}
+	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY})
+	chats = append(chats, opens(writer), s.openDirect(kim, aunt))
+	do[*pb.AskFriendResponse](s, asker, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "hello"})
+	s.club(asker, "kim")
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
+	for i, c := range []entity.Caller{asker, writer, aunt} {
+		s.send(c, chats[i], "afterwards")
+		if got := s.texts(kim, chats[i]); len(got) > 0 != (c == aunt) {
+			t.Errorf("kim reads %q from %s, want only what the aunt writes, whom kim has answered", got, c.User)
+		}
+	}
+	if asked := do[*pb.ListFriendRequestsResponse](s, kim, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests; len(asked)+s.invitations(kim) > 0 {
+		t.Errorf("kim has the friend requests %v and %d invitations", asked, s.invitations(kim))
 	}
 }

@@ -147,3 +147,71 @@ func TestWhoHidesTheirFollowsIsInNoListOfOthers(t *testing.T) {
 		t.Errorf("bob before and after, ann and the star find her in %v lists", got)
 	}
 }
+
+func TestAGroupToWhichSomebodyWasAddedCountsWhenTheyWrite(t *testing.T) {
+	s := newServer(t)
+	ann, bob, helper := s.signUp("ann"), s.signUp("bob"), s.signUp("helper")
+	s.openDirect(ann, bob)
+	s.openDirect(helper, bob)
+	group := s.club(bob, "ann", "helper")
+	s.send(helper, group, "hello")
+	looks := func() bool {
+		return do[*pb.LookResponse](s, ann, "People.Look", &pb.LookRequest{UserId: "helper", ConversationId: group}).Person.MayInvite
+	}
+	all := do[*pb.InviteAllResponse](s, helper, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.club(helper), Via: group})
+	if s.card(helper, ann, group).MayInvite || looks() || slices.Contains(all.UserIds, "ann") {
+		t.Errorf("a stranger is acquainted with ann because bob has added both: %v", all)
+	}
+	if s.send(ann, group, "hello"); !s.card(helper, ann, group).MayInvite || !looks() {
+		t.Error("they are not acquainted, although ann has written there")
+	}
+}
+
+func TestManyAcquaintancesTogetherAddSomebodyToFewGroups(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	seed := s.openGroup(ann)
+	for i := range 10 {
+		helper := s.signUp(fmt.Sprint("helper", i))
+		s.enter(helper, seed)
+		for range 10 {
+			do[*pb.InviteResponse](s, helper, "Groups.Invite", &pb.InviteRequest{ConversationId: s.club(helper), UserIds: []string{"ann"}, Via: seed})
+		}
+	}
+	if n := len(s.dialogs(ann)) - 1; n != 20 {
+		t.Errorf("ann was added to %d groups, want 20", n)
+	}
+}
+
+func TestSomebodyInvitesFewStrangersEachDay(t *testing.T) {
+	s := newServer(t)
+	eve := s.signUp("eve")
+	invites := func(from int) *entity.Error {
+		req := &pb.InviteRequest{ConversationId: s.club(eve)}
+		for i := range 100 {
+			req.UserIds = append(req.UserIds, fmt.Sprint("stranger", from+i))
+		}
+		_, refused := s.try(eve, "Groups.Invite", req)
+		return refused
+	}
+	if first, second, third := invites(0), invites(100), invites(200); first != nil || second != nil || third == nil || third.Code != entity.TooLarge {
+		t.Errorf("three times a hundred invitations: %v, %v, %v; want that the last are too many", first, second, third)
+	}
+	if s.after(24 * time.Hour); invites(200) != nil {
+		t.Error("a day later they are refused, too")
+	}
+}
+
+func TestDeletingOrPinningAStrangersMessageAcceptsNoRequest(t *testing.T) {
+	s := newServer(t)
+	policy, _ := entity.Profile("chatters")
+	s.Policy(policy)
+	ann, eve := s.signUp("ann"), s.signUp("eve")
+	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
+	seq := s.send(eve, chat, "an insult")
+	s.try(ann, "Pins.Pin", &pb.PinRequest{ConversationId: chat, Seq: seq})
+	s.try(ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: chat, Seq: seq})
+	if s.card(eve, ann, 0).MayWrite {
+		t.Error("the request is accepted")
+	}
+}

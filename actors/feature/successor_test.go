@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -82,5 +83,52 @@ func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberAgain(t *testing.T) 
 	s.signIn(caller(1, "robert"), bobsNumber)
 	if again := contacts(); len(before) != 1 || len(after) != 0 || len(again) != 1 || again[0].UserId != "robert" {
 		t.Errorf("the contacts are %v, after the erasure %v, and with a new account %v", before, after, again)
+	}
+}
+
+// succeeded returns a chat of ann's with somebody who is erased, and whose successor has opened it.
+func succeeded(t *testing.T, before func(s *server, ann entity.Caller, chat uint64)) (s *server, ann, bob entity.Caller, chat uint64) {
+	s = newServer(t)
+	ann, bob = s.signUp("ann"), s.signUp("bob")
+	chat = s.openDirect(ann, bob)
+	s.send(ann, chat, "to the first bob")
+	before(s, ann, chat)
+	s.succeed(bob)
+	do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
+	s.send(bob, chat, "it is me")
+	return s, ann, bob, chat
+}
+
+func TestASuccessorGetsNothingThatWasScheduled(t *testing.T) {
+	s, ann, bob, chat := succeeded(t, func(s *server, ann entity.Caller, chat uint64) {
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: say("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
+	})
+	s.after(10 * 24 * time.Hour)
+	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.rowsWith("happy birthday") > 0 {
+		t.Errorf("the next bob reads %q and sees %v", got, s.card(bob, ann, 0))
+	}
+}
+
+func TestASuccessorClearsOnlyWhatTheyCouldRead(t *testing.T) {
+	s, ann, bob, chat := succeeded(t, func(*server, entity.Caller, uint64) {})
+	for range 2 {
+		do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
+		if hers, his := s.texts(ann, chat), s.texts(bob, chat); !slices.Equal(hers, []string{"to the first bob"}) || len(his) > 0 {
+			t.Errorf("ann reads %q and the next bob %q, want only her old message for her", hers, his)
+		}
+		s.send(ann, chat, "who are you?")
+	}
+	s.verify("after the successor has cleared")
+}
+
+func TestWhoDeclinesASuccessorKeepsTheOldChat(t *testing.T) {
+	s, ann, _, chat := succeeded(t, func(*server, entity.Caller, uint64) {})
+	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: chat})
+	if got := s.dialogs(ann); len(got) != 1 || got[0].Peer == "bob" {
+		t.Errorf("ann has %v, want the chat with a deleted account", got)
+	}
+	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: chat})
+	if got := s.dialogs(ann); len(got) != 0 {
+		t.Errorf("ann has %v after she has deleted that, too", got)
 	}
 }

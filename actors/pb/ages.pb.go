@@ -236,6 +236,7 @@ type GetAgeResponse struct {
 	CountryAsked bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // Declare needs a country.
 	// The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not.
 	FrozenUntil   int64 `protobuf:"varint,5,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"`
+	Guardians     bool  `protobuf:"varint,6,opt,name=guardians,proto3" json:"guardians,omitempty"` // Minors need a guardian here.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -303,6 +304,13 @@ func (x *GetAgeResponse) GetFrozenUntil() int64 {
 		return x.FrozenUntil
 	}
 	return 0
+}
+
+func (x *GetAgeResponse) GetGuardians() bool {
+	if x != nil {
+		return x.Guardians
+	}
+	return false
 }
 
 type ReportAgeRequest struct {
@@ -555,6 +563,7 @@ type AgeReportsResponse struct {
 	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // Correct or Dismiss was called for the person before.
 	FrozenUntil   int64                        `protobuf:"varint,3,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"` // As in GetAgeResponse.
 	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
+	Doubted       bool                         `protobuf:"varint,5,opt,name=doubted,proto3" json:"doubted,omitempty"` // They wait for a decision. Those who have reported them may have been erased.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -617,13 +626,20 @@ func (x *AgeReportsResponse) GetReports() []*AgeReportsResponse_Report {
 	return nil
 }
 
+func (x *AgeReportsResponse) GetDoubted() bool {
+	if x != nil {
+		return x.Doubted
+	}
+	return false
+}
+
 type CorrectAgeRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	BirthDate string                 `protobuf:"bytes,3,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // As in DeclareAgeRequest.
 	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest; empty: only least_age counts.
-	// Confirms that the person is to be erased if they are too young. Without it such a date is refused.
+	// Confirms that the person is too young, and is to be erased. A date that says otherwise is refused.
 	Erase         bool `protobuf:"varint,5,opt,name=erase,proto3" json:"erase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1495,6 +1511,7 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
+	BecameMinor   bool                   `protobuf:"varint,2,opt,name=became_minor,json=becameMinor,proto3" json:"became_minor,omitempty"` // They were not known to be one. What strangers have begun with them ends.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1536,6 +1553,13 @@ func (x *AgeChanged) GetBand() AgeBand {
 	return AgeBand_AGE_UNKNOWN
 }
 
+func (x *AgeChanged) GetBecameMinor() bool {
+	if x != nil {
+		return x.BecameMinor
+	}
+	return false
+}
+
 // An Age is what is known about a person's age. The birth date is not stored.
 type Age struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1547,6 +1571,8 @@ type Age struct {
 	RefusedUntil int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
 	// Whoever runs the server has decided about it. Reports do not freeze the account any more.
 	Checked       bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
+	Corrected     bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // They have replaced it, so that tokens cannot.
+	WasFrozen     bool `protobuf:"varint,6,opt,name=was_frozen,json=wasFrozen,proto3" json:"was_frozen,omitempty"` // Reports freeze an account only once.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1605,6 +1631,20 @@ func (x *Age) GetRefusedUntil() int64 {
 func (x *Age) GetChecked() bool {
 	if x != nil {
 		return x.Checked
+	}
+	return false
+}
+
+func (x *Age) GetCorrected() bool {
+	if x != nil {
+		return x.Corrected
+	}
+	return false
+}
+
+func (x *Age) GetWasFrozen() bool {
+	if x != nil {
+		return x.WasFrozen
 	}
 	return false
 }
@@ -1927,13 +1967,14 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x12DeclareAgeResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x02 \x01(\x03R\frefusedUntil\"\x0f\n" +
-	"\rGetAgeRequest\"\xb9\x01\n" +
+	"\rGetAgeRequest\"\xd7\x01\n" +
 	"\x0eGetAgeResponse\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12$\n" +
 	"\x04band\x18\x02 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12#\n" +
 	"\rcountry_asked\x18\x04 \x01(\bR\fcountryAsked\x12!\n" +
-	"\ffrozen_until\x18\x05 \x01(\x03R\vfrozenUntil\"b\n" +
+	"\ffrozen_until\x18\x05 \x01(\x03R\vfrozenUntil\x12\x1c\n" +
+	"\tguardians\x18\x06 \x01(\bR\tguardians\"b\n" +
 	"\x10ReportAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
@@ -1947,12 +1988,13 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x06people\x18\x01 \x03(\v2\x16.kith.v1.DoubtedPersonR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\",\n" +
 	"\x11AgeReportsRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x96\x02\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb0\x02\n" +
 	"\x12AgeReportsResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x18\n" +
 	"\achecked\x18\x02 \x01(\bR\achecked\x12!\n" +
 	"\ffrozen_until\x18\x03 \x01(\x03R\vfrozenUntil\x12<\n" +
-	"\areports\x18\x04 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x1a_\n" +
+	"\areports\x18\x04 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x18\n" +
+	"\adoubted\x18\x05 \x01(\bR\adoubted\x1a_\n" +
 	"\x06Report\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -1999,15 +2041,19 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x14DeviceRefusalRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"-\n" +
 	"\x15DeviceRefusalResponse\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until\"?\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\"b\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xbb\x01\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12!\n" +
+	"\fbecame_minor\x18\x02 \x01(\bR\vbecameMinor:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xf8\x01\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
 	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12\x18\n" +
-	"\achecked\x18\x04 \x01(\bR\achecked:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
+	"\achecked\x18\x04 \x01(\bR\achecked\x12\x1c\n" +
+	"\tcorrected\x18\x05 \x01(\bR\tcorrected\x12\x1d\n" +
+	"\n" +
+	"was_frozen\x18\x06 \x01(\bR\twasFrozen:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbc\x01\n" +

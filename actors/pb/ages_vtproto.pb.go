@@ -82,6 +82,7 @@ func (m *GetAgeResponse) CloneVT() *GetAgeResponse {
 	r.RefusedUntil = m.RefusedUntil
 	r.CountryAsked = m.CountryAsked
 	r.FrozenUntil = m.FrozenUntil
+	r.Guardians = m.Guardians
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -215,6 +216,7 @@ func (m *AgeReportsResponse) CloneVT() *AgeReportsResponse {
 	r.Band = m.Band
 	r.Checked = m.Checked
 	r.FrozenUntil = m.FrozenUntil
+	r.Doubted = m.Doubted
 	if rhs := m.Reports; rhs != nil {
 		tmpContainer := make([]*AgeReportsResponse_Report, len(rhs))
 		for k, v := range rhs {
@@ -578,6 +580,7 @@ func (m *AgeChanged) CloneVT() *AgeChanged {
 	}
 	r := new(AgeChanged)
 	r.Band = m.Band
+	r.BecameMinor = m.BecameMinor
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -598,6 +601,8 @@ func (m *Age) CloneVT() *Age {
 	r.EndsAt = m.EndsAt
 	r.RefusedUntil = m.RefusedUntil
 	r.Checked = m.Checked
+	r.Corrected = m.Corrected
+	r.WasFrozen = m.WasFrozen
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -849,6 +854,16 @@ func (m *GetAgeResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Guardians {
+		i--
+		if m.Guardians {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.FrozenUntil != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FrozenUntil))
@@ -1203,6 +1218,16 @@ func (m *AgeReportsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Doubted {
+		i--
+		if m.Doubted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
 	}
 	if len(m.Reports) > 0 {
 		for iNdEx := len(m.Reports) - 1; iNdEx >= 0; iNdEx-- {
@@ -2056,6 +2081,16 @@ func (m *AgeChanged) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.BecameMinor {
+		i--
+		if m.BecameMinor {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x10
+	}
 	if m.Band != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Band))
 		i--
@@ -2093,6 +2128,26 @@ func (m *Age) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.WasFrozen {
+		i--
+		if m.WasFrozen {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.Corrected {
+		i--
+		if m.Corrected {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.Checked {
 		i--
@@ -2401,6 +2456,9 @@ func (m *GetAgeResponse) SizeVT() (n int) {
 	if m.FrozenUntil != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.FrozenUntil))
 	}
+	if m.Guardians {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2532,6 +2590,9 @@ func (m *AgeReportsResponse) SizeVT() (n int) {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.Doubted {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2815,6 +2876,9 @@ func (m *AgeChanged) SizeVT() (n int) {
 	if m.Band != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Band))
 	}
+	if m.BecameMinor {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2835,6 +2899,12 @@ func (m *Age) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RefusedUntil))
 	}
 	if m.Checked {
+		n += 2
+	}
+	if m.Corrected {
+		n += 2
+	}
+	if m.WasFrozen {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -3333,6 +3403,26 @@ func (m *GetAgeResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Guardians", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Guardians = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4130,6 +4220,26 @@ func (m *AgeReportsResponse) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Doubted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Doubted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5742,6 +5852,26 @@ func (m *AgeChanged) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field BecameMinor", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.BecameMinor = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5870,6 +6000,46 @@ func (m *Age) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Checked = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Corrected", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Corrected = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WasFrozen", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.WasFrozen = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

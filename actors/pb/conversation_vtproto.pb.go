@@ -65,6 +65,7 @@ func (m *Member) CloneVT() *Member {
 	r.JoinedAt = m.JoinedAt
 	r.Since = m.Since
 	r.JoinedOrdinal = m.JoinedOrdinal
+	r.Added = m.Added
 	if rhs := m.Readable; rhs != nil {
 		tmpContainer := make([]*Interval, len(rhs))
 		for k, v := range rhs {
@@ -396,6 +397,16 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Added {
+		i--
+		if m.Added {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.JoinedOrdinal != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.JoinedOrdinal))
@@ -1091,6 +1102,9 @@ func (m *Member) SizeVT() (n int) {
 	if m.JoinedOrdinal != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.JoinedOrdinal))
 	}
+	if m.Added {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1647,6 +1661,26 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Added", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Added = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

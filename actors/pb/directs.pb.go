@@ -721,6 +721,174 @@ func (*ShutDirectResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
 }
 
+type ReviewDirectsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // The last conversation of the page before.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewDirectsRequest) Reset() {
+	*x = ReviewDirectsRequest{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewDirectsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewDirectsRequest) ProtoMessage() {}
+
+func (x *ReviewDirectsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewDirectsRequest.ProtoReflect.Descriptor instead.
+func (*ReviewDirectsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ReviewDirectsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ReviewDirectsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewDirectsResponse) Reset() {
+	*x = ReviewDirectsResponse{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewDirectsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewDirectsResponse) ProtoMessage() {}
+
+func (x *ReviewDirectsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewDirectsResponse.ProtoReflect.Descriptor instead.
+func (*ReviewDirectsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
+}
+
+type WardOffRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WardOffRequest) Reset() {
+	*x = WardOffRequest{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WardOffRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WardOffRequest) ProtoMessage() {}
+
+func (x *WardOffRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WardOffRequest.ProtoReflect.Descriptor instead.
+func (*WardOffRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *WardOffRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type WardOffResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Closed        bool                   `protobuf:"varint,1,opt,name=closed,proto3" json:"closed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WardOffResponse) Reset() {
+	*x = WardOffResponse{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WardOffResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WardOffResponse) ProtoMessage() {}
+
+func (x *WardOffResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WardOffResponse.ProtoReflect.Descriptor instead.
+func (*WardOffResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *WardOffResponse) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
 // DirectOpened is the first event of a direct conversation.
 type DirectOpened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -731,7 +899,7 @@ type DirectOpened struct {
 
 func (x *DirectOpened) Reset() {
 	*x = DirectOpened{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +911,7 @@ func (x *DirectOpened) String() string {
 func (*DirectOpened) ProtoMessage() {}
 
 func (x *DirectOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +924,7 @@ func (x *DirectOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectOpened.ProtoReflect.Descriptor instead.
 func (*DirectOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DirectOpened) GetUserIds() []string {
@@ -780,7 +948,7 @@ type DirectDoor struct {
 
 func (x *DirectDoor) Reset() {
 	*x = DirectDoor{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +960,7 @@ func (x *DirectDoor) String() string {
 func (*DirectDoor) ProtoMessage() {}
 
 func (x *DirectDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +973,7 @@ func (x *DirectDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectDoor.ProtoReflect.Descriptor instead.
 func (*DirectDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DirectDoor) GetBlocked() bool {
@@ -846,7 +1014,7 @@ type RequestsMade struct {
 
 func (x *RequestsMade) Reset() {
 	*x = RequestsMade{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -858,7 +1026,7 @@ func (x *RequestsMade) String() string {
 func (*RequestsMade) ProtoMessage() {}
 
 func (x *RequestsMade) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -871,7 +1039,7 @@ func (x *RequestsMade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsMade.ProtoReflect.Descriptor instead.
 func (*RequestsMade) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RequestsMade) GetCountsUntil() int64 {
@@ -927,7 +1095,14 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12!\n" +
 	"\x04side\x18\x04 \x01(\x0e2\r.kith.v1.SideR\x04side\"\x14\n" +
-	"\x12ShutDirectResponse\"5\n" +
+	"\x12ShutDirectResponse\",\n" +
+	"\x14ReviewDirectsRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x17\n" +
+	"\x15ReviewDirectsResponse\")\n" +
+	"\x0eWardOffRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\")\n" +
+	"\x0fWardOffResponse\x12\x16\n" +
+	"\x06closed\x18\x01 \x01(\bR\x06closed\"5\n" +
 	"\fDirectOpened\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
 	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xe7\x01\n" +
@@ -938,7 +1113,7 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x1a\n" +
 	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"y\n" +
 	"\fRequestsMade\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\x96\x05\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\xb5\x06\n" +
 	"\aDirects\x12R\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x11\x8a\xb5\x18\r\b\x02\"\auser_id@\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12c\n" +
@@ -947,7 +1122,11 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\bApproach\x12\x1e.kith.v1.ApproachDirectRequest\x1a\x1f.kith.v1.ApproachDirectResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\n" +
 	"MayRequest\x12\x1a.kith.v1.MayRequestRequest\x1a\x1b.kith.v1.MayRequestResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12T\n" +
-	"\x04Shut\x12\x1a.kith.v1.ShutDirectRequest\x1a\x1b.kith.v1.ShutDirectResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Shut\x12\x1a.kith.v1.ShutDirectRequest\x1a\x1b.kith.v1.ShutDirectResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01\x12S\n" +
+	"\x06Review\x12\x1d.kith.v1.ReviewDirectsRequest\x1a\x1e.kith.v1.ReviewDirectsResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
+	"\aWardOff\x12\x17.kith.v1.WardOffRequest\x1a\x18.kith.v1.WardOffResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_directs_directs_proto_rawDescOnce sync.Once
@@ -961,7 +1140,7 @@ func file_actors_feature_directs_directs_proto_rawDescGZIP() []byte {
 	return file_actors_feature_directs_directs_proto_rawDescData
 }
 
-var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*OpenDirectRequest)(nil),      // 0: kith.v1.OpenDirectRequest
 	(*OpenDirectResponse)(nil),     // 1: kith.v1.OpenDirectResponse
@@ -977,15 +1156,19 @@ var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*MayRequestResponse)(nil),     // 11: kith.v1.MayRequestResponse
 	(*ShutDirectRequest)(nil),      // 12: kith.v1.ShutDirectRequest
 	(*ShutDirectResponse)(nil),     // 13: kith.v1.ShutDirectResponse
-	(*DirectOpened)(nil),           // 14: kith.v1.DirectOpened
-	(*DirectDoor)(nil),             // 15: kith.v1.DirectDoor
-	(*RequestsMade)(nil),           // 16: kith.v1.RequestsMade
-	(Side)(0),                      // 17: kith.v1.Side
+	(*ReviewDirectsRequest)(nil),   // 14: kith.v1.ReviewDirectsRequest
+	(*ReviewDirectsResponse)(nil),  // 15: kith.v1.ReviewDirectsResponse
+	(*WardOffRequest)(nil),         // 16: kith.v1.WardOffRequest
+	(*WardOffResponse)(nil),        // 17: kith.v1.WardOffResponse
+	(*DirectOpened)(nil),           // 18: kith.v1.DirectOpened
+	(*DirectDoor)(nil),             // 19: kith.v1.DirectDoor
+	(*RequestsMade)(nil),           // 20: kith.v1.RequestsMade
+	(Side)(0),                      // 21: kith.v1.Side
 }
 var file_actors_feature_directs_directs_proto_depIdxs = []int32{
-	17, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
-	17, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
-	17, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
+	21, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
+	21, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
+	21, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
 	0,  // 3: kith.v1.Directs.Open:input_type -> kith.v1.OpenDirectRequest
 	2,  // 4: kith.v1.Directs.Accept:input_type -> kith.v1.AcceptDirectRequest
 	4,  // 5: kith.v1.Directs.Decline:input_type -> kith.v1.DeclineDirectRequest
@@ -993,15 +1176,19 @@ var file_actors_feature_directs_directs_proto_depIdxs = []int32{
 	8,  // 7: kith.v1.Directs.Approach:input_type -> kith.v1.ApproachDirectRequest
 	10, // 8: kith.v1.Directs.MayRequest:input_type -> kith.v1.MayRequestRequest
 	12, // 9: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
-	1,  // 10: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
-	3,  // 11: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
-	5,  // 12: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
-	7,  // 13: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
-	9,  // 14: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
-	11, // 15: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
-	13, // 16: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
-	10, // [10:17] is the sub-list for method output_type
-	3,  // [3:10] is the sub-list for method input_type
+	14, // 10: kith.v1.Directs.Review:input_type -> kith.v1.ReviewDirectsRequest
+	16, // 11: kith.v1.Directs.WardOff:input_type -> kith.v1.WardOffRequest
+	1,  // 12: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
+	3,  // 13: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
+	5,  // 14: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
+	7,  // 15: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
+	9,  // 16: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
+	11, // 17: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
+	13, // 18: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
+	15, // 19: kith.v1.Directs.Review:output_type -> kith.v1.ReviewDirectsResponse
+	17, // 20: kith.v1.Directs.WardOff:output_type -> kith.v1.WardOffResponse
+	12, // [12:21] is the sub-list for method output_type
+	3,  // [3:12] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -1020,7 +1207,7 @@ func file_actors_feature_directs_directs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directs_directs_proto_rawDesc), len(file_actors_feature_directs_directs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2432,7 +2432,8 @@ func (x *VouchRequest) GetCursor() string {
 type VouchResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`         // Empty: this is the last page.
+	Acquainted    []string               `protobuf:"bytes,3,rep,name=acquainted,proto3" json:"acquainted,omitempty"` // Those of them who take part in the conversation.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2481,6 +2482,173 @@ func (x *VouchResponse) GetCursor() string {
 	return ""
 }
 
+func (x *VouchResponse) GetAcquainted() []string {
+	if x != nil {
+		return x.Acquainted
+	}
+	return nil
+}
+
+type MayInviteRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayInviteRequest) Reset() {
+	*x = MayInviteRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayInviteRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayInviteRequest) ProtoMessage() {}
+
+func (x *MayInviteRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayInviteRequest.ProtoReflect.Descriptor instead.
+func (*MayInviteRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+}
+
+type MayInviteResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MayInviteResponse) Reset() {
+	*x = MayInviteResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MayInviteResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MayInviteResponse) ProtoMessage() {}
+
+func (x *MayInviteResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MayInviteResponse.ProtoReflect.Descriptor instead.
+func (*MayInviteResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *MayInviteResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
+type CountInvitationsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountInvitationsRequest) Reset() {
+	*x = CountInvitationsRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountInvitationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountInvitationsRequest) ProtoMessage() {}
+
+func (x *CountInvitationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountInvitationsRequest.ProtoReflect.Descriptor instead.
+func (*CountInvitationsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *CountInvitationsRequest) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type CountInvitationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountInvitationsResponse) Reset() {
+	*x = CountInvitationsResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountInvitationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountInvitationsResponse) ProtoMessage() {}
+
+func (x *CountInvitationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountInvitationsResponse.ProtoReflect.Descriptor instead.
+func (*CountInvitationsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+}
+
 type DissolvePageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
@@ -2490,7 +2658,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2670,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2683,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -2533,7 +2701,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2713,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2726,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 // GroupCreated is the first event of a group.
@@ -2571,7 +2739,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2751,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2764,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -2618,7 +2786,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +2798,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2643,7 +2811,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -2663,7 +2831,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2843,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2856,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -2708,7 +2876,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2888,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2901,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -2754,7 +2922,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2934,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +2947,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -2810,7 +2978,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +2990,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +3003,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -2882,7 +3050,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +3062,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3075,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -2920,7 +3088,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3100,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3113,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -2966,7 +3134,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3146,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3159,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3011,7 +3179,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3191,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3204,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3058,7 +3226,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3238,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +3251,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3120,7 +3288,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3300,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3313,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3188,7 +3356,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3368,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3381,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -3248,7 +3416,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3428,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3441,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -3286,6 +3454,59 @@ func (x *Adder) GetConversationIds() []uint64 {
 func (x *Adder) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
+	}
+	return 0
+}
+
+// GroupRations have the times of two rations: see user.Ration.
+type GroupRations struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	InvitedUntil  int64                  `protobuf:"varint,1,opt,name=invited_until,json=invitedUntil,proto3" json:"invited_until,omitempty"`
+	AddedUntil    int64                  `protobuf:"varint,2,opt,name=added_until,json=addedUntil,proto3" json:"added_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupRations) Reset() {
+	*x = GroupRations{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupRations) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupRations) ProtoMessage() {}
+
+func (x *GroupRations) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
+func (*GroupRations) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *GroupRations) GetInvitedUntil() int64 {
+	if x != nil {
+		return x.InvitedUntil
+	}
+	return 0
+}
+
+func (x *GroupRations) GetAddedUntil() int64 {
+	if x != nil {
+		return x.AddedUntil
 	}
 	return 0
 }
@@ -3455,10 +3676,19 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x10DissolveResponse\"U\n" +
 	"\fVouchRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursorJ\x04\b\x02\x10\x03\"B\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursorJ\x04\b\x02\x10\x03\"b\n" +
 	"\rVouchResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"+\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1e\n" +
+	"\n" +
+	"acquainted\x18\x03 \x03(\tR\n" +
+	"acquainted\"\x12\n" +
+	"\x10MayInviteRequest\"%\n" +
+	"\x11MayInviteResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"/\n" +
+	"\x17CountInvitationsRequest\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\rR\x05count\"\x1a\n" +
+	"\x18CountInvitationsResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
 	"\x14DissolvePageResponse\".\n" +
@@ -3515,7 +3745,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xc0\x01\n" +
 	"\x05Adder\x12)\n" +
 	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12!\n" +
-	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x012\x85\x10\n" +
+	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"\xb6\x01\n" +
+	"\fGroupRations\x12#\n" +
+	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
+	"\vadded_until\x18\x02 \x01(\x03R\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xbd\x11\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -3536,7 +3770,10 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12^\n" +
 	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x05Vouch\x12\x15.kith.v1.VouchRequest\x1a\x16.kith.v1.VouchResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
+	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\tMayInvite\x12\x19.kith.v1.MayInviteRequest\x1a\x1a.kith.v1.MayInviteResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\x10CountInvitations\x12 .kith.v1.CountInvitationsRequest\x1a!.kith.v1.CountInvitationsResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
 	"\tUninvited\x12\x19.kith.v1.UninvitedRequest\x1a\x1a.kith.v1.UninvitedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
@@ -3555,7 +3792,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),        // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),       // 1: kith.v1.CreateGroupResponse
@@ -3603,45 +3840,50 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*DissolveResponse)(nil),          // 43: kith.v1.DissolveResponse
 	(*VouchRequest)(nil),              // 44: kith.v1.VouchRequest
 	(*VouchResponse)(nil),             // 45: kith.v1.VouchResponse
-	(*DissolvePageRequest)(nil),       // 46: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),      // 47: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),              // 48: kith.v1.GroupCreated
-	(*MemberJoined)(nil),              // 49: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                // 50: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),             // 51: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),               // 52: kith.v1.RoleChanged
-	(*GroupChanged)(nil),              // 53: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),            // 54: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),             // 55: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),        // 56: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),           // 57: kith.v1.InvitationEnded
-	(*Ban)(nil),                       // 58: kith.v1.Ban
-	(*InvitedPerson)(nil),             // 59: kith.v1.InvitedPerson
-	(*Invitation)(nil),                // 60: kith.v1.Invitation
-	(*Adder)(nil),                     // 61: kith.v1.Adder
-	(*Permissions)(nil),               // 62: kith.v1.Permissions
-	(JoinRule)(0),                     // 63: kith.v1.JoinRule
-	(Role)(0),                         // 64: kith.v1.Role
-	(Conversation_Type)(0),            // 65: kith.v1.Conversation.Type
+	(*MayInviteRequest)(nil),          // 46: kith.v1.MayInviteRequest
+	(*MayInviteResponse)(nil),         // 47: kith.v1.MayInviteResponse
+	(*CountInvitationsRequest)(nil),   // 48: kith.v1.CountInvitationsRequest
+	(*CountInvitationsResponse)(nil),  // 49: kith.v1.CountInvitationsResponse
+	(*DissolvePageRequest)(nil),       // 50: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),      // 51: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),              // 52: kith.v1.GroupCreated
+	(*MemberJoined)(nil),              // 53: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                // 54: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),             // 55: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),               // 56: kith.v1.RoleChanged
+	(*GroupChanged)(nil),              // 57: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),            // 58: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),             // 59: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),        // 60: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),           // 61: kith.v1.InvitationEnded
+	(*Ban)(nil),                       // 62: kith.v1.Ban
+	(*InvitedPerson)(nil),             // 63: kith.v1.InvitedPerson
+	(*Invitation)(nil),                // 64: kith.v1.Invitation
+	(*Adder)(nil),                     // 65: kith.v1.Adder
+	(*GroupRations)(nil),              // 66: kith.v1.GroupRations
+	(*Permissions)(nil),               // 67: kith.v1.Permissions
+	(JoinRule)(0),                     // 68: kith.v1.JoinRule
+	(Role)(0),                         // 69: kith.v1.Role
+	(Conversation_Type)(0),            // 70: kith.v1.Conversation.Type
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	62, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	63, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	62, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	63, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	64, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	65, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	67, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	68, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	67, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	68, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	69, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	70, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
 	6,  // 6: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	64, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	60, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	69, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	64, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	35, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	64, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	62, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	63, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	64, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	62, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	63, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	60, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	69, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	67, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	68, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	69, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	67, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	68, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	64, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,  // 17: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,  // 18: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,  // 19: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -3661,35 +3903,39 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	42, // 33: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
 	44, // 34: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
 	19, // 35: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	21, // 36: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	23, // 37: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	25, // 38: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	46, // 39: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,  // 40: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,  // 41: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,  // 42: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	8,  // 43: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	10, // 44: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	28, // 45: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	12, // 46: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	14, // 47: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	16, // 48: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	18, // 49: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	30, // 50: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	32, // 51: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	34, // 52: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	37, // 53: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	39, // 54: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	41, // 55: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	43, // 56: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	45, // 57: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	20, // 58: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	22, // 59: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	24, // 60: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	26, // 61: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	47, // 62: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	40, // [40:63] is the sub-list for method output_type
-	17, // [17:40] is the sub-list for method input_type
+	46, // 36: kith.v1.Groups.MayInvite:input_type -> kith.v1.MayInviteRequest
+	48, // 37: kith.v1.Groups.CountInvitations:input_type -> kith.v1.CountInvitationsRequest
+	21, // 38: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	23, // 39: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	25, // 40: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	50, // 41: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,  // 42: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,  // 43: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,  // 44: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	8,  // 45: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	10, // 46: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	28, // 47: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	12, // 48: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	14, // 49: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	16, // 50: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	18, // 51: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	30, // 52: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	32, // 53: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	34, // 54: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	37, // 55: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	39, // 56: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	41, // 57: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	43, // 58: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	45, // 59: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	20, // 60: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	47, // 61: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
+	49, // 62: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
+	22, // 63: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	24, // 64: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	26, // 65: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	51, // 66: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	42, // [42:67] is the sub-list for method output_type
+	17, // [17:42] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -3709,7 +3955,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   62,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -107,7 +107,7 @@ type Audience int32
 const (
 	Audience_AUDIENCE_UNSPECIFIED Audience = 0 // The default of the act.
 	Audience_EVERYBODY            Audience = 1
-	Audience_ACQUAINTED           Audience = 2 // Also people with whom the person shares a conversation that both can see.
+	Audience_ACQUAINTED           Audience = 2 // Also people with whom the person shares a conversation that both can see, and in which the person takes part.
 	Audience_CONTACTS             Audience = 3 // Also people whom the person has saved as contacts.
 	Audience_FRIENDS              Audience = 4
 	Audience_NOBODY               Audience = 5
@@ -384,7 +384,8 @@ type Friend struct {
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Starred       bool                   `protobuf:"varint,3,opt,name=starred,proto3" json:"starred,omitempty"`
-	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"` // Sorted.
+	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"`                    // Sorted.
+	ByRule        bool                   `protobuf:"varint,5,opt,name=by_rule,json=byRule,proto3" json:"by_rule,omitempty"` // The user has neither asked nor accepted them: their rules have let them in.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -445,6 +446,13 @@ func (x *Friend) GetTags() []string {
 		return x.Tags
 	}
 	return nil
+}
+
+func (x *Friend) GetByRule() bool {
+	if x != nil {
+		return x.ByRule
+	}
+	return false
 }
 
 // A SavedContact is somebody whom the user knows, with the name that the user gave them. Only
@@ -548,12 +556,13 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\aallowed\x18\x02 \x01(\bR\aallowed:p\x9a\xb5\x18l\b\x99\x01\x1a>to decide who may see what of the user, and who may reach them*\x12privacy/exceptions0\x01@\x01J\x02\a\x03R\x03actR\x04userX\x01\"|\n" +
 	"\rBlockedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:B\x9a\xb5\x18>\b\x9a\x01\x1a\x1fto keep them away from the user*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\xc6\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:B\x9a\xb5\x18>\b\x9a\x01\x1a\x1fto keep them away from the user*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\xdf\x01\n" +
 	"\x06Friend\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
 	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
-	"\x04tags\x18\x04 \x03(\tR\x04tags:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\x8f\x02\n" +
+	"\x04tags\x18\x04 \x03(\tR\x04tags\x12\x17\n" +
+	"\aby_rule\x18\x05 \x01(\bR\x06byRule:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\x8f\x02\n" +
 	"\fSavedContact\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +

@@ -696,6 +696,7 @@ type AcquaintedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	OfCaller       bool                   `protobuf:"varint,3,opt,name=of_caller,json=ofCaller,proto3" json:"of_caller,omitempty"` // It is about what they may see of the caller, and not the other way round.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -742,6 +743,13 @@ func (x *AcquaintedRequest) GetUserIds() []string {
 		return x.UserIds
 	}
 	return nil
+}
+
+func (x *AcquaintedRequest) GetOfCaller() bool {
+	if x != nil {
+		return x.OfCaller
+	}
+	return false
 }
 
 type AcquaintedResponse struct {
@@ -834,8 +842,8 @@ func (x *PersonStandingRequest) GetUserId() string {
 
 type PersonStandingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"` // They have blocked the caller.
-	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"`       // They have blocked the caller.
+	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // Or frozen.
 	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
 	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"` // Only of a minor: the caller may write to them.
 	unknownFields protoimpl.UnknownFields
@@ -955,10 +963,11 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"acquainted\x12\x16\n" +
 	"\x06direct\x18\x03 \x01(\bR\x06direct\";\n" +
 	"\fCardResponse\x12+\n" +
-	"\x06person\x18\x01 \x01(\v2\x13.kith.v1.PersonItemR\x06person\"W\n" +
+	"\x06person\x18\x01 \x01(\v2\x13.kith.v1.PersonItemR\x06person\"t\n" +
 	"\x11AcquaintedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
-	"\buser_ids\x18\x02 \x03(\tR\auserIds\"/\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1b\n" +
+	"\tof_caller\x18\x03 \x01(\bR\bofCaller\"/\n" +
 	"\x12AcquaintedResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"0\n" +
 	"\x15PersonStandingRequest\x12\x17\n" +

@@ -63,6 +63,13 @@ func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Turn, out *entit
 		return func() { o.shut(o.talk(ref), me, req) }
 	case *pb.AcceptDirectRequest, *pb.ReactRequest, *pb.PinRequest, *pb.UnpinRequest, *pb.PollVoteRequest, *pb.RevokeRequest, *pb.SetAutoDeleteRequest, *pb.SetProtectedRequest:
 		return func() { o.talk(ref).answers(me) }
+	case *pb.WardOffRequest:
+		if out.Reply.(*pb.WardOffResponse).Closed {
+			return func() {
+				o.close(o.talk(ref), req.UserId)
+				o.talk(ref).pair.hidden[req.UserId] = true
+			}
+		}
 	case *pb.DeclineDirectRequest:
 		return func() { o.declined(o.talk(ref), me) }
 	case *pb.ClearDirectRequest:

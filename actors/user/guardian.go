@@ -10,7 +10,8 @@ import (
 // Guardians has the guardian of the user. Only the feature guardians writes it.
 var Guardians = entity.OneRow[pb.Guardian]()
 
-var guardianAge = entity.NewCount("guardian_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
+// GuardianAge says who needs a guardian.
+var GuardianAge = entity.NewCount("guardian_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
 	In: map[string]int{"kaliu": 18},
 	Check: func(_ *entity.Policy, years int) error {
 		if years != 0 && (years < BandEnds(pb.AgeBand_UNDER_14) || years%2 != 0) {
@@ -23,10 +24,10 @@ var guardianAge = entity.NewCount("guardian_age", 0, entity.Setting[int]{Unit: "
 // NeedsGuardian reports whether the user is so young that a guardian has to allow them to use the
 // server, also if they have one already.
 func NeedsGuardian(v entity.Viewer) bool {
-	if !AskAge.Of(v) || guardianAge.Of(v) == 0 {
+	if !AskAge.Of(v) || GuardianAge.Of(v) == 0 {
 		return false
 	}
 	age, _ := Ages.Get(v)
 	band := age.GetBand()
-	return band != pb.AgeBand_AGE_UNKNOWN && band != pb.AgeBand_ADULT && BandEnds(band) <= guardianAge.Of(v)
+	return band != pb.AgeBand_AGE_UNKNOWN && band != pb.AgeBand_ADULT && BandEnds(band) <= GuardianAge.Of(v)
 }

@@ -27,16 +27,20 @@ func Judge(v *entity.View, userID string, as pb.Audience, conversation uint64) (
 // group in which they see each other. It does not ask for the other person's side of the direct
 // conversation: the answer would show whether they have blocked the caller.
 func acquainted(v *entity.View, other entity.Caller, group uint64) bool {
-	return HasDirect(v, other) || SharesGroup(v, other.User, group)
+	return HasDirect(v, other) || shares(v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{other.User}, OfCaller: true})
 }
 
 // SharesGroup reports whether the caller is acquainted with somebody because both are in a group,
 // which may be 0.
 func SharesGroup(v entity.Viewer, userID string, group uint64) bool {
-	if group == 0 {
+	return shares(v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{userID}})
+}
+
+func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
+	if req.ConversationId == 0 {
 		return false
 	}
-	shared, err := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{userID}})
+	shared, err := entity.Ask[*pb.AcquaintedResponse](v, req)
 	return err == nil && len(shared.UserIds) > 0
 }
 

@@ -153,7 +153,8 @@ func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
 
 // IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
-	return belongs(v, Other{Caller: other}, pb.Audience_CONTACTS) && !HasBlocked(v, other)
+	f, _ := Friends.Get(v, pb.FriendKey{User: other.Number})
+	return (f.GetUserId() == other.User && !f.ByRule || contact(v, other) != nil || isGuardian(v, other)) && !HasBlocked(v, other)
 }
 
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
@@ -195,6 +196,11 @@ func Approached(v entity.Viewer, other Other, act pb.Act) Approach {
 	default:
 		return Ignored
 	}
+}
+
+// Ignores reports whether the user would hear nothing of somebody who has nothing to do with them.
+func Ignores(v entity.Viewer, id string, act pb.Act) bool {
+	return Approached(v, Other{Caller: PersonOf(v, id)}, act) == Ignored
 }
 
 // Ordinarily reports whether somebody could do something if the user had neither blocked nor

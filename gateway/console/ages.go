@@ -15,6 +15,7 @@ type age struct {
 	Band        string      `json:"band"`
 	Checked     bool        `json:"checked"`
 	FrozenUntil time.Time   `json:"frozen_until,omitzero"`
+	Doubted     bool        `json:"doubted"`
 	Reports     []ageReport `json:"reports"`
 }
 
@@ -35,7 +36,7 @@ func (t tenant) age(id string) (*age, error) {
 		return nil, err
 	}
 	said := reply.(*pb.AgeReportsResponse)
-	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, FrozenUntil: moment(said.FrozenUntil), Reports: []ageReport{}}
+	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Doubted, FrozenUntil: moment(said.FrozenUntil), Reports: []ageReport{}}
 	for _, r := range said.Reports {
 		a.Reports = append(a.Reports, ageReport{r.UserId, moment(r.At), r.Reason, r.Close})
 	}

@@ -107,14 +107,15 @@ func enter(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
 		return nil, err
 	}
 	set(tx, age)
-	if age.RefusedUntil != 0 && len(tx.Caller().Device) >= uniqueFrom && tx.Caller().Key() == "" { // A server key speaks for all users.
-		tx.Tell(entity.Name(tx.Self().Tenant, device), &pb.RefuseDeviceRequest{Name: device, Until: age.RefusedUntil})
+	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key speaks for all users.
+		refuse(tx, tx.Caller().Device, age.RefusedUntil)
 	}
 	return &pb.DeclareAgeResponse{Band: age.Band, RefusedUntil: age.RefusedUntil}, nil
 }
 
 // claimed takes the birth date from the token of a device that connects. The app vouches for it,
-// so it replaces what the person has said. Such an app applies the laws of countries itself.
+// so it replaces what the person has said, though not what was corrected. Such an app applies
+// the laws of countries itself.
 func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.BirthDate == 0 || !user.AskAge.Of(tx) {
 		return nil
@@ -128,7 +129,7 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
 	age := bandOf(tx, time.Date(year, month, day, 0, 0, 0, 0, time.UTC), user.LeastAge.Of(tx))
 	known, _ := user.Ages.Get(tx)
-	if age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0 {
+	if !known.GetCorrected() && (age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0) {
 		set(tx, age)
 	}
 	return nil
@@ -155,7 +156,8 @@ func set(tx *entity.Tx, age *pb.Age) {
 	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil {
 		return
 	}
-	age.Checked = old.GetChecked()
+	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected(), old.GetWasFrozen()
+	wasMinor := user.Minor(tx)
 	user.Ages.Put(tx, age)
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
 		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
@@ -163,7 +165,7 @@ func set(tx *entity.Tx, age *pb.Age) {
 		tx.CancelTold(nil, &pb.TurnAgeRequest{})
 	}
 	if old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band})
+		tx.Emit(&pb.AgeChanged{Band: age.Band, BecameMinor: !wasMinor && user.Minor(tx)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})
@@ -197,6 +199,6 @@ func get(v *entity.View, _ *pb.GetAgeRequest) (*pb.GetAgeResponse, error) {
 	known, _ := user.Ages.Get(v)
 	return &pb.GetAgeResponse{
 		Asked: user.AskAge.Of(v), Band: known.GetBand(), RefusedUntil: user.AgeRefused(v, known.GetRefusedUntil()),
-		CountryAsked: user.AskAge.Of(v) && byCountry.Of(v), FrozenUntil: user.FrozenUntil(v),
+		CountryAsked: user.AskAge.Of(v) && byCountry.Of(v), FrozenUntil: user.FrozenUntil(v), Guardians: user.AskAge.Of(v) && user.GuardianAge.Of(v) > 0,
 	}, nil
 }

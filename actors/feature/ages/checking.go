@@ -23,7 +23,7 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v)}
+	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v), Doubted: user.AgeDoubts.Has(v)}
 	made := user.AgeDoubts.Edit(v).Reports
 	asks := make([]*pb.SaidOfAgeRequest, len(made))
 	for i, r := range made {
@@ -66,12 +66,17 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 		return nil, err
 	case age.RefusedUntil != 0 && !req.Erase:
 		return nil, entity.Errorf(entity.Conflict, "with this birth date they are too young for this server; confirm that they are to be erased")
-	case age.RefusedUntil != 0:
+	case age.RefusedUntil == 0 && req.Erase:
+		return nil, entity.Errorf(entity.Conflict, "with this birth date and country they are old enough, so nothing was changed")
+	case req.Erase:
+		for key := range user.Devices.Scan(tx, nil) {
+			refuse(tx, key.Device, age.RefusedUntil)
+		}
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
 	}
 	set(tx, age)
-	decide(tx)
+	decide(tx, true)
 	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
 	if user.Required(tx) != "" { // They may need a guardian now.
 		tx.Emit(&pb.UserRestricted{})
@@ -84,15 +89,15 @@ func dismiss(tx *entity.Tx, req *pb.DismissAgeReportsRequest) (*pb.DismissAgeRep
 		return nil, err
 	}
 	if user.AgeDoubts.Has(tx) {
-		decide(tx)
+		decide(tx, false)
 	}
 	return &pb.DismissAgeReportsResponse{}, nil
 }
 
 // decide ends the reports about the user, and keeps later ones from freezing them.
-func decide(tx *entity.Tx) {
+func decide(tx *entity.Tx, corrected bool) {
 	if age := user.Ages.Edit(tx); age.Band != pb.AgeBand_AGE_UNKNOWN {
-		age.Checked = true
+		age.Checked, age.Corrected = true, age.Corrected || corrected
 		user.Ages.Put(tx, age)
 	}
 	settle(tx)

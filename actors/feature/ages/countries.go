@@ -31,7 +31,7 @@ func consentAge(country string) int {
 	switch country {
 	case "AT", "BG", "CN", "CY", "ES", "IT", "KR", "LT":
 		return 14
-	case "CZ", "DK", "FR", "GR", "SI":
+	case "CZ", "DK", "FR", "GR", "SI", "GF", "GP", "MF", "MQ", "RE", "YT": // The last six are parts of France.
 		return 15
 	case "DE", "HR", "HU", "IE", "LI", "LU", "NL", "PL", "RO", "SK":
 		return 16

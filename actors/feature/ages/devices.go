@@ -18,6 +18,13 @@ var refusals = entity.OneRow[pb.AgeRefusal]()
 // deviceName returns the name of a device's entity. The space keeps it apart from usernames.
 func deviceName(id string) string { return "device " + id }
 
+// refuse tells a device that it was used by somebody who is too young.
+func refuse(tx *entity.Tx, device string, until int64) {
+	if name := deviceName(device); len(device) >= uniqueFrom {
+		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.RefuseDeviceRequest{Name: name, Until: until})
+	}
+}
+
 func refuseDevice(tx *entity.Tx, req *pb.RefuseDeviceRequest) (*pb.RefuseDeviceResponse, error) {
 	refusals.Put(tx, &pb.AgeRefusal{Until: req.Until})
 	return &pb.RefuseDeviceResponse{}, nil

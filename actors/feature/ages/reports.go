@@ -19,7 +19,7 @@ var (
 		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
 	toFreeze = entity.NewCount("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Least: 0, Most: maxReporters,
 		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
-			"Reports of strangers never freeze it, and none do after you have checked the age."})
+			"Reports of strangers never freeze it, and none do a second time or after you have checked the age."})
 )
 
 const (
@@ -50,13 +50,10 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 		return nil, err
 	}
 	key, made := pb.AgeReportKey{User: other.Number}, 0
-	if reports.Has(tx, key) {
-		return &pb.ReportAgeResponse{}, nil
-	}
 	for range reports.Scan(tx, nil) {
 		made++
 	}
-	if made >= maxReported {
+	if made >= maxReported && !reports.Has(tx, key) {
 		return nil, entity.Errorf(entity.TooLarge, "you have reported %d people lately; write to the people who run this server about others", made)
 	}
 	reports.Put(tx, key, &pb.AgeReport{UserId: req.UserId, At: tx.Now().UnixMilli(), Reason: req.Reason})
@@ -68,7 +65,7 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 // would read it.
 func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error) {
 	account, _ := user.Accounts.Get(tx)
-	age, _ := user.Ages.Get(tx)
+	age := user.Ages.Edit(tx)
 	if account.GetUserId() != req.UserId || age.GetBand() == pb.AgeBand_AGE_UNKNOWN {
 		return &pb.DoubtAgeResponse{}, nil // Nobody uses the server with this id.
 	}
@@ -77,7 +74,9 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 	if !d.Frozen { // Otherwise further reports would keep them out for ever.
 		d.Until = tx.Now().Add(reportLife.Of(tx)).UnixMilli()
 		tx.TellAt(nil, time.UnixMilli(d.Until), &pb.EndAgeDoubtRequest{})
-		if d.Frozen = !age.Checked && toFreeze.Of(tx) > 0 && near >= toFreeze.Of(tx); d.Frozen {
+		if d.Frozen = !age.Checked && !age.WasFrozen && toFreeze.Of(tx) > 0 && near >= toFreeze.Of(tx); d.Frozen {
+			age.WasFrozen = true
+			user.Ages.Put(tx, age)
 			tx.Emit(&pb.UserRestricted{})
 		}
 	}
@@ -90,20 +89,26 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 	return &pb.DoubtAgeResponse{}, nil
 }
 
-// add adds the caller's report, and returns how many are of close people. If there are too many, the
-// oldest one of a stranger goes, so that strangers cannot keep the others out.
+// add adds the caller's report, and returns how many are of people who are close now. If there are too
+// many, the latest one of a stranger goes, so that nobody can bury a report under others.
 func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
-	by, old := tx.Caller(), tx.Now().Add(-reportLife.Of(tx)).UnixMilli()
-	d.Reports = slices.DeleteFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.UserId == by.User || r.At <= old })
-	d.Reports = append(d.Reports, &pb.AgeReportsResponse_Report{UserId: by.User, At: tx.Now().UnixMilli(), Close: user.IsClose(tx, by)})
-	if len(d.Reports) > maxReporters {
-		i := max(slices.IndexFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return !r.Close }), 0)
-		d.Reports = slices.Delete(d.Reports, i, i+1)
+	old := tx.Now().Add(-reportLife.Of(tx)).UnixMilli()
+	d.Reports = slices.DeleteFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.At <= old })
+	i := slices.IndexFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.UserId == tx.Caller().User })
+	if i < 0 {
+		i, d.Reports = len(d.Reports), append(d.Reports, &pb.AgeReportsResponse_Report{UserId: tx.Caller().User})
 	}
-	for _, r := range d.Reports {
-		if r.Close {
+	d.Reports[i].At = tx.Now().UnixMilli()
+	latest := len(d.Reports) - 1
+	for i, r := range d.Reports {
+		if r.Close = user.IsClose(tx, user.PersonOf(tx, r.UserId)); r.Close {
 			near++
+		} else {
+			latest = i
 		}
+	}
+	if len(d.Reports) > maxReporters {
+		d.Reports = slices.Delete(d.Reports, latest, latest+1)
 	}
 	return near
 }
@@ -139,7 +144,7 @@ func settle(tx *entity.Tx) {
 	user.AgeDoubts.Delete(tx)
 }
 
-// unsay keeps the row, so that the same report cannot be made again at once.
+// unsay keeps the row, because it still counts against maxReported.
 func unsay(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error) {
 	key := pb.AgeReportKey{User: req.About}
 	if r := reports.Edit(tx, key); r.Reason != "" {

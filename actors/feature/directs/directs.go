@@ -3,7 +3,8 @@
 // conversation.
 //
 // directs.go opens conversations and keeps people out, requests.go has what a person can do about
-// a request, and what another one can do before it is accepted.
+// a request, and what another one can do before it is accepted. minors.go ends what strangers have
+// begun with somebody who turns out to be a minor.
 package directs
 
 import (
@@ -31,12 +32,16 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(clear),
 	entity.After(sent),
 	entity.Before(answers[*pb.ReactRequest]),
-	entity.Before(answers[*pb.PinRequest]),
+	entity.Before(waits[*pb.PinRequest]),
 	entity.Before(answers[*pb.UnpinRequest]),
 	entity.Before(answers[*pb.PollVoteRequest]),
-	entity.Before(answers[*pb.RevokeRequest]),
+	entity.Before(waits[*pb.RevokeRequest]),
 	entity.Before(answers[*pb.SetAutoDeleteRequest]),
 	entity.Before(answers[*pb.SetProtectedRequest]),
+
+	entity.After(becameMinor),
+	entity.Command(review),
+	entity.Command(wardOff),
 }}
 
 var silentRefusals = entity.NewSwitch("silent_refusals", true, entity.Setting[bool]{

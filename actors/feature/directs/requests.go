@@ -66,6 +66,18 @@ func answer(tx *entity.Tx) error {
 // answers accepts a request before a command that the other person can notice.
 func answers[Req proto.Message](tx *entity.Tx, _ Req) error { return answer(tx) }
 
+// waits is answers for a command of which people do not expect that it accepts a request.
+func waits[Req proto.Message](tx *entity.Tx, _ Req) error {
+	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.Unanswered(tx, me) {
+		return unanswered()
+	}
+	return answer(tx)
+}
+
+func unanswered() error {
+	return entity.Errorf(entity.Denied, "accept or decline this request first")
+}
+
 func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectResponse, error) {
 	me, err := require(tx)
 	if err != nil {
@@ -92,7 +104,7 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 	case err != nil:
 		return nil, err
 	case conversation.Unanswered(tx, me):
-		return nil, entity.Errorf(entity.Denied, "accept or decline this request first")
+		return nil, unanswered()
 	}
 	return &pb.ClearDirectResponse{Seq: conversation.Clear(tx, me)}, nil
 }

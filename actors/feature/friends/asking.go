@@ -252,3 +252,17 @@ func unblocked(tx *entity.Tx, e *pb.PersonUnblocked) error {
 	tellPair(tx, e.UserId, &pb.DecideFriendRequest{Decision: pb.DecideFriendRequest_UNBLOCK})
 	return nil
 }
+
+// becameMinor deletes the requests of strangers. The pair is not told, as after a request that has ended.
+func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if !changed.BecameMinor {
+		return nil
+	}
+	for key, p := range pending.Scan(tx, nil) {
+		if !p.Sent && user.Ignores(tx, p.UserId, pb.Act_SEND_MESSAGE) {
+			pending.Delete(tx, key) // Its timer finds nothing.
+			tx.Emit(&pb.FriendChanged{UserId: p.UserId, State: pb.FriendChanged_NO_FRIEND})
+		}
+	}
+	return nil
+}

@@ -132,7 +132,7 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 			return resp, nil
 		}
 		drop(tx, other.Number)
-		user.Friends.Put(tx, key, &pb.Friend{UserId: req.OtherId, At: tx.Now().UnixMilli()})
+		user.Friends.Put(tx, key, &pb.Friend{UserId: req.OtherId, At: tx.Now().UnixMilli(), ByRule: !asked})
 	case pb.FriendChanged_ASKS_YOU:
 		if user.HasBlocked(tx, other) || !live(req.Request, tx.Now()) || full(tx) {
 			return resp, nil

@@ -29,6 +29,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Command(tag),
 	entity.After(blocked),
 	entity.After(unblocked),
+	entity.After(becameMinor),
 
 	entity.Command(decide),
 	entity.Command(told),

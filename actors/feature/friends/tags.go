@@ -6,6 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/unicode/norm"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -44,10 +46,10 @@ func tidy(tags []string) (tidied []string, err error) {
 		return nil, entity.Errorf(entity.TooLarge, "a friend can have at most %d tags", maxTags)
 	}
 	for _, t := range tags {
-		switch t = strings.TrimSpace(t); {
+		switch t = norm.NFC.String(strings.TrimSpace(t)); {
 		case utf8.RuneCountInString(t) > maxTagChars:
 			return nil, entity.Errorf(entity.TooLarge, "a tag has at most %d characters", maxTagChars)
-		case t == "" || strings.ContainsFunc(t, unicode.IsControl):
+		case !strings.ContainsFunc(t, unicode.IsGraphic) || strings.ContainsFunc(t, unicode.IsControl):
 			return nil, entity.Errorf(entity.Invalid, "a tag must not be empty or contain control characters")
 		}
 		tidied = append(tidied, t)

@@ -9,20 +9,31 @@ import (
 )
 
 // A block does not end what is written in groups. So one person can add another to only a few each
-// day, and the other's entity knows which these are.
+// day, and the other's entity knows which these are. An invitation has a text, so these are rationed, too.
 
 var maxAdded = entity.NewCount("max_added_per_day", 10, entity.Setting[int]{Unit: "groups", Least: 1, Most: 1_000_000,
-	About: "bounds the groups and channels to which one person can add another in a day; further ones are invitations. 10: enough for a first day at work."})
+	About: "bounds the groups and channels to which one person can add another in a day; further ones are invitations. All who are neither their friends nor their contacts can together add them to twice as many. 10: enough for a first day at work."})
+
+var maxInvited = entity.NewCount("max_invitations_per_day", 200, entity.Setting[int]{Unit: "invitations", Least: 1, Most: 1_000_000,
+	About: "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
+
+// addersAtOnce is how many people's rations all those have together whom the user has not chosen.
+const addersAtOnce = 2
 
 // maxRemembered bounds the conversations in the row of one adder, so that it stays below 5 KB.
 const maxRemembered = 500
 
-var adders = entity.TableBy[pb.AdderKey]()
+var (
+	adders  = entity.TableBy[pb.AdderKey]()
+	rations = entity.OneRow[pb.GroupRations]()
+)
 
 // addsTooOften reports whether the caller has used up their ration. An app adds people where it likes.
 func addsTooOften(v *entity.View) bool {
 	row, _ := adders.Get(v, pb.AdderKey{User: v.Caller().Number})
-	return v.Caller().Key() == "" && user.Ration(maxAdded.Of(v)).UsedUp(v.Now(), row.GetCountsUntil())
+	all, _ := rations.Get(v)
+	return v.Caller().Key() == "" && (user.Ration(maxAdded.Of(v)).UsedUp(v.Now(), row.GetCountsUntil()) ||
+		user.Ration(addersAtOnce*maxAdded.Of(v)).UsedUp(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
 }
 
 func added(tx *entity.Tx, said *pb.DialogJoined) error {
@@ -35,7 +46,45 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 	row.ConversationIds = append(row.ConversationIds[max(0, len(row.ConversationIds)+1-maxRemembered):], said.ConversationId)
 	row.CountsUntil = user.Ration(maxAdded.Of(tx)).Use(tx.Now(), row.CountsUntil)
 	adders.Put(tx, key, row)
+	if !user.IsClose(tx, by) {
+		all := rations.Edit(tx)
+		all.AddedUntil = user.Ration(addersAtOnce*maxAdded.Of(tx)).Use(tx.Now(), all.AddedUntil)
+		rations.Put(tx, all)
+	}
 	return nil
+}
+
+// spend runs on the conversation. It takes invitations from the caller's ration.
+func spend(tx *entity.Tx, n int) error {
+	if n == 0 || tx.Caller().Key() != "" {
+		return nil
+	}
+	may, err := entity.Ask[*pb.MayInviteResponse](tx, &pb.MayInviteRequest{})
+	switch {
+	case err != nil:
+		return err
+	case !may.Yes:
+		return entity.Errorf(entity.TooLarge, "you have invited many people who do not know you; try again tomorrow")
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.CountInvitationsRequest{Count: uint32(n)})
+	return nil
+}
+
+func mayInvite(v *entity.View, _ *pb.MayInviteRequest) (*pb.MayInviteResponse, error) {
+	all, _ := rations.Get(v)
+	return &pb.MayInviteResponse{Yes: !user.Ration(maxInvited.Of(v)).UsedUp(v.Now(), all.GetInvitedUntil())}, nil
+}
+
+func countInvitations(tx *entity.Tx, req *pb.CountInvitationsRequest) (*pb.CountInvitationsResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	all := rations.Edit(tx)
+	for range req.Count {
+		all.InvitedUntil = user.Ration(maxInvited.Of(tx)).Use(tx.Now(), all.InvitedUntil)
+	}
+	rations.Put(tx, all)
+	return &pb.CountInvitationsResponse{}, nil
 }
 
 func addedBy(v *entity.View, req *pb.AddedByRequest) (*pb.AddedByResponse, error) {

@@ -33,7 +33,10 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(invitationEnds),
 	entity.Command(void),
 	entity.After(inviterBlocked),
+	entity.After(becameMinor),
 	entity.After(added),
+	entity.Query(mayInvite),
+	entity.Command(countInvitations),
 	entity.Query(addedBy),
 
 	entity.Query(members),

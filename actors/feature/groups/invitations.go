@@ -58,6 +58,9 @@ func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
 	if n > most {
 		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
 	}
+	if err := spend(tx, len(users)); err != nil {
+		return err
+	}
 	for _, user := range users {
 		sendInvitation(tx, user, by)
 	}
@@ -227,12 +230,24 @@ func invitations(v *entity.View, _ *pb.InvitationsRequest) (*pb.InvitationsRespo
 
 // inviterBlocked ends the invitations from somebody whom the user has just blocked.
 func inviterBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
+	drop(tx, func(by string) bool { return by == said.UserId })
+	return nil
+}
+
+func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if changed.BecameMinor {
+		drop(tx, func(by string) bool { return user.Ignores(tx, by, pb.Act_INVITE) })
+	}
+	return nil
+}
+
+// drop deletes the user's invitations from some people.
+func drop(tx *entity.Tx, from func(userID string) bool) {
 	for key, row := range received.Scan(tx, nil) {
-		if row.By == said.UserId {
+		if from(row.By) {
 			received.Delete(tx, key)
 			user.Leads(tx, entity.Conversation(tx.Self().Tenant, row.ConversationId))
 			tx.Emit(&pb.InvitationEnded{ConversationId: row.ConversationId})
 		}
 	}
-	return nil
 }

@@ -34,7 +34,7 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 	if err != nil {
 		return nil, err
 	}
-	all, err := admitAll(tx, page.UserIds, askAll(tx, page.UserIds, page.UserIds), false)
+	all, err := admitAll(tx, page.UserIds, askAll(tx, page.UserIds, page.Acquainted), false)
 	return &pb.InviteAllResponse{UserIds: all.GetUserIds(), Invited: all.GetInvited(), Refused: all.GetRefused(), Cursor: page.Cursor}, err
 }
 
@@ -112,7 +112,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 		return nil, err
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
-	return &pb.VouchResponse{UserIds: users, Cursor: cursor}, nil
+	return &pb.VouchResponse{UserIds: users, Cursor: cursor, Acquainted: conversation.TakingPart(v, users)}, nil
 }
 
 // admitAll lets in those of the given users who are willing, and invites the others and those

@@ -4,6 +4,8 @@
 package people
 
 import (
+	"slices"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -55,7 +57,7 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 
 func standing(v *entity.View, _ *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
 	account, _ := user.Accounts.Get(v)
-	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, v.Caller()), Suspended: account.GetSuspendedFor() != "", Minor: user.Minor(v)}
+	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, v.Caller()), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}
 	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEND_MESSAGE).Allowed
 	return resp, nil
 }
@@ -114,11 +116,15 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 	case int(conversation.Of(v).Members) > most:
 		return nil, entity.Errorf(entity.TooLarge, "people know each other only in groups with at most %d members", most)
 	}
-	resp := &pb.AcquaintedResponse{}
-	for _, id := range req.UserIds {
-		if _, there := conversation.Member(v, id); there && id != me.UserId {
-			resp.UserIds = append(resp.UserIds, id)
-		}
+	others := slices.DeleteFunc(slices.Clone(req.UserIds), func(id string) bool {
+		_, there := conversation.Member(v, id)
+		return !there || id == me.UserId
+	})
+	switch {
+	case !req.OfCaller:
+		others = conversation.TakingPart(v, others)
+	case conversation.TakingPart(v, []string{me.UserId}) == nil:
+		others = nil
 	}
-	return resp, nil
+	return &pb.AcquaintedResponse{UserIds: others}, nil
 }

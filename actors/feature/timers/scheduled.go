@@ -124,6 +124,15 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	return resp, nil
 }
 
+// peerErased deletes what waits for an erased person, or the next one with their id would get it. The
+// timers then find nothing.
+func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && waitingHead.Has(tx) {
+		waiting.DeleteAll(tx, nil)
+	}
+	return nil
+}
+
 // sendScheduled sends the message as if its author had sent it now. If the message to which it
 // replies no longer exists, it is sent without the reply.
 func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendScheduledResponse, error) {

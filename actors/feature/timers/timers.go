@@ -22,6 +22,7 @@ var Feature = entity.Feature{Name: "timers", Parts: []entity.Part{
 	entity.Command(cancelScheduled),
 	entity.Query(scheduled),
 	entity.Command(sendScheduled),
+	entity.Before(peerErased),
 }}
 
 const day = 24 * time.Hour

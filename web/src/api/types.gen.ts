@@ -38,7 +38,7 @@ export interface Methods {
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
   /**
    * Report says that somebody is too young for this server. They never learn who has said so, and
-   * the caller does not learn what comes of it. A second report about the same person does nothing.
+   * the caller does not learn what comes of it. A second report about the same person replaces the first.
    */
   'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
   /** Doubted returns a page of the people who were reported, and about whom nobody has decided. */
@@ -47,7 +47,8 @@ export interface Methods {
   'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
   /**
    * Correct replaces the age of a person with one that was checked, and deletes the reports about it.
-   * Whoever is too young is erased at once, and cannot take that back.
+   * From then on the claim birthdate is ignored for them. Whoever is too young is erased at once,
+   * and cannot take that back.
    */
   'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
   /** Dismiss deletes the reports about a person, because their age is right. */
@@ -884,6 +885,8 @@ export interface GetAgeResponse {
   country_asked?: boolean;
   /** The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not. */
   frozen_until?: number;
+  /** Minors need a guardian here. */
+  guardians?: boolean;
 }
 
 export interface ReportAgeRequest {
@@ -930,6 +933,8 @@ export interface AgeReportsResponse {
   /** As in GetAgeResponse. */
   frozen_until?: number;
   reports?: AgeReportsResponseReport[];
+  /** They wait for a decision. Those who have reported them may have been erased. */
+  doubted?: boolean;
 }
 
 export interface CorrectAgeRequest {
@@ -939,7 +944,7 @@ export interface CorrectAgeRequest {
   birth_date?: string;
   /** As in DeclareAgeRequest; empty: only least_age counts. */
   country?: string;
-  /** Confirms that the person is to be erased if they are too young. Without it such a date is refused. */
+  /** Confirms that the person is too young, and is to be erased. A date that says otherwise is refused. */
   erase?: boolean;
 }
 
@@ -961,6 +966,8 @@ export type DismissAgeReportsResponse = Record<string, never>;
  */
 export interface AgeChanged {
   band?: AgeBand;
+  /** They were not known to be one. What strangers have begun with them ends. */
+  became_minor?: boolean;
 }
 
 /** A DoubtedPerson is somebody who may be too young. */
@@ -1209,7 +1216,7 @@ export type Audience =
   /** The default of the act. */
   | 'AUDIENCE_UNSPECIFIED'
   | 'EVERYBODY'
-  /** Also people with whom the person shares a conversation that both can see. */
+  /** Also people with whom the person shares a conversation that both can see, and in which the person takes part. */
   | 'ACQUAINTED'
   /** Also people whom the person has saved as contacts. */
   | 'CONTACTS'
@@ -1251,6 +1258,8 @@ export interface Friend {
   starred?: boolean;
   /** Sorted. */
   tags?: string[];
+  /** The user has neither asked nor accepted them: their rules have let them in. */
+  by_rule?: boolean;
 }
 
 /**

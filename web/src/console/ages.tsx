@@ -5,7 +5,7 @@ import { moment } from './figures.ts';
 import { Card, doubt, Page, Table, usePages, UserLink, type Paged } from './parts.tsx';
 
 interface Doubted { id: string; since: string; reports: number; frozen: boolean }
-export interface Age { band: string; checked: boolean; frozen_until?: string; reports: { by: string; at: string; reason: string; close: boolean }[] }
+export interface Age { band: string; checked: boolean; doubted: boolean; frozen_until?: string; reports: { by: string; at: string; reason: string; close: boolean }[] }
 
 const bands: Record<string, string> = { under_14: 'Under 14', from_14_to_15: '14 or 15', from_16_to_17: '16 or 17', adult: 'Adult' };
 
@@ -43,7 +43,7 @@ export function AgeReports({ id, age, does }: { id: string; age: Age; does: (pat
   };
   return (
     <Card title="Reports" beside={<>
-      {age.reports.length > 0 && <button class="button little" onClick={() => does('dismiss-reports', {}, 'Dismissed.')}>The age is right</button>}
+      {age.doubted && <button class="button little" onClick={() => does('dismiss-reports', {}, 'Dismissed.')}>The age is right</button>}
       <button class="button little" onClick={byDate(`Correct the age of ${id}?`, 'Only the age group is stored. The reports are deleted.', 'Correct', false)}>Correct it</button>
       <button class="button little bad" onClick={byDate(`Erase ${id}?`, 'If they are too young by this date, everything about them is deleted at once. Nobody can take that back.', 'Erase', true)}>Too young</button>
     </>}>

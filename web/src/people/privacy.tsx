@@ -4,6 +4,7 @@ import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { number } from '../text/all.ts';
+import { isMinor } from './age.tsx';
 import { Befriending } from './befriending.tsx';
 import { blocked, Blocked } from './blocked.tsx';
 import { way, wayOf } from './friends.ts';
@@ -41,7 +42,7 @@ function Rule({ act }: { act: Ruled }) {
   const rule = ruleFor(act);
   const audience = rule?.audience as Chosen | undefined;
   const { name, hint } = say.acts[act];
-  const means = audience === 'EVERYBODY' ? '' : audience === 'NOBODY' && (act === 'SEND_MESSAGE' || act === 'INVITE') ? say.noNewcomers : hint;
+  const means = audience === 'EVERYBODY' ? '' : act !== 'SEND_MESSAGE' && act !== 'INVITE' ? hint : audience === 'NOBODY' ? say.noNewcomers : isMinor() ? say.nobodyElse : hint;
   return <Way name={name} hint={rule?.exceptions ? say.exceptions(rule.exceptions) : means} value={audience ? say.audiences[audience].name : ''} open={audience && (() => openSheet(ruling(act)))} />;
 }
 

@@ -51,7 +51,7 @@ export function Required() {
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
       </>}
       {step?.is === 'DECLARE_AGE' && <Age country={step.country} declare={(birth_date, country) => go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))} />}
-      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p></>}
+      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p><button class="button main" onClick={() => go(Promise.resolve())}>{say.lookAgain}</button></>}
       {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p></>}
       {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>

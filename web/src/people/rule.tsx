@@ -10,6 +10,7 @@ import { Radio } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
+import { isUnder16 } from './age.tsx';
 import { audiences, choose, ruleFor, rules, type Ruled } from './rules.ts';
 import { say } from './words.ts';
 
@@ -39,7 +40,7 @@ export const ruling = (act: Ruled) => () => {
     <Sheet title={say.acts[act].name}>
       <div class="scroll">
         <p class="pad small soft">{say.acts[act].says}</p>
-        <ul class="rows">{audiences.map((a) => <Radio key={a} group={act} name={say.audiences[a].name} hint={say.audiences[a].says} on={now === a} choose={() => choose(act, a)} />)}</ul>
+        <ul class="rows">{audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => <Radio key={a} group={act} name={say.audiences[a].name} hint={say.audiences[a].says} on={now === a} choose={() => choose(act, a)} />)}</ul>
         {now !== 'EVERYBODY' && part(true)}
         {now !== 'NOBODY' && part(false)}
       </div>

@@ -2,17 +2,19 @@
 
 import { useSignal } from '@preact/signals';
 import { Icon } from '../look/icons.tsx';
-import { Switch } from '../look/rows.tsx';
+import { Name, Switch } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { t } from '../text/all.ts';
 import { allTags, friendOf, tag } from './friends.ts';
 import { say } from './words.ts';
 
+const [maxTags, maxTagChars] = [10, 32]; // As on the server.
+
 export function Tags({ id }: { id: string }) {
   const { starred, tags = [] } = friendOf(id) ?? {};
   return (
     <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(tagging(id))}>
-      <Icon name="star" /><span class="grow">{say.starAndTags}</span><span class="small soft cut" dir="auto">{[...starred ? ['★'] : [], ...tags].join(' · ')}</span>
+      <Icon name="star" /><Name name={say.starAndTags} hint={[...starred ? ['★'] : [], ...tags].join(' · ')} />
     </button></li>
   );
 }
@@ -20,10 +22,12 @@ export function Tags({ id }: { id: string }) {
 const tagging = (id: string) => () => {
   const [starred, chosen, typed] = [useSignal(Boolean(friendOf(id)?.starred)), useSignal(friendOf(id)?.tags ?? []), useSignal('')];
   const turn = (one: string) => { chosen.value = chosen.value.includes(one) ? chosen.value.filter((c) => c !== one) : [...chosen.value, one]; };
+  const all = [...new Set([...chosen.value, ...typed.value.split(/[,，、]/).map((one) => one.trim()).filter(Boolean)])];
+  const fit = all.length <= maxTags && all.every((one) => [...one].length <= maxTagChars);
   const keep = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    tag(id, starred.value, [...new Set([...chosen.value, ...typed.value.split(/[,，、]/).map((one) => one.trim()).filter(Boolean)])]);
+    tag(id, starred.value, all);
   };
   return (
     <Sheet title={say.starAndTags}>
@@ -32,7 +36,8 @@ const tagging = (id: string) => () => {
         <p class="small soft">{say.tagsSay}</p>
         <TagChips on={(one) => chosen.value.includes(one)} turn={turn} />
         <label class="field"><input placeholder={say.newTags} aria-label={say.newTags} dir="auto" autocomplete="off" value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
-        <footer class="ends"><button class="button main">{t.save}</button></footer>
+        <p class="small wrong" role="alert">{!fit && say.tagsFit(maxTags, maxTagChars)}</p>
+        <footer class="ends"><button class="button main" disabled={!fit}>{t.save}</button></footer>
       </form>
     </Sheet>
   );

@@ -14,12 +14,12 @@ import { age } from './age.tsx';
 import { WardPurposes } from './consents.tsx';
 import { say } from './words.ts';
 
-/** wards are the children whom the person allows it; undefined: this server does not ask, or the person is no adult. */
+/** wards are the children whom the person allows it; undefined: this server needs no guardians, or the person is no adult. */
 const wards = signal<readonly GuardianItem[] | undefined>(undefined);
 
 async function ask() {
-  const { asked, band } = age.value;
-  wards.value = asked && band === 'ADULT' ? (await call('Guardians.List', {})).wards ?? [] : undefined;
+  const { guardians, band } = age.value;
+  wards.value = guardians && band === 'ADULT' ? (await call('Guardians.List', {})).wards ?? [] : undefined;
 }
 
 /** useWards returns them, and asks for them when a page opens. */

@@ -39,7 +39,7 @@ export function askBlock(id: string) {
   const Leaving = () => groups.value.length > 0 && (
     <ul class="rows"><Switch name={say.leaveTheirs(groups.value.length)} on={leaves.value} set={(on) => { leaves.value = on; }} /></ul>
   );
-  confirm(say.blockAsk(nameOf(person(id))), say.blockMeans, t.block, () => {
+  confirm(say.blockAsk(nameOf(person(id))), `${say.blockMeans} ${directWith(id)?.side === 'ASKED' ? say.requestGoes : say.chatStays}`, t.block, () => {
     turn(id, true);
     if (leaves.value) for (const conversation_id of groups.value) void post('Groups.Leave', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
   }, <Leaving />);

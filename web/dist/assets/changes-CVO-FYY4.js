@@ -1,0 +1,1 @@
+export{n as confirmed}from"./changes-DL1JEuo3.js";

@@ -1,1 +1,0 @@
-export{n as confirmed}from"./changes-LOyr57hY.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-CX_2pfY_.js";

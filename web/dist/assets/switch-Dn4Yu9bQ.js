@@ -1,1 +1,0 @@
-import{Et as e,K as t}from"./first-CdlNHw1L.js";import{t as n}from"./all-DIvvcqpj.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-M0_cLVgc.js","assets/first-CdlNHw1L.js","assets/first-DLmAib93.css"])))=>i.map(i=>d[i]);
-import{Wt as e,rn as t}from"./first-CdlNHw1L.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-Dcm272YJ.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-M0_cLVgc.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-RVXINA3V.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};
