@@ -154,6 +154,10 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 		L0StopWritesThreshold:       l0StopWrites,
 		CompactionConcurrencyRange:  func() (int, int) { return compactionsLeast, compactionsMost },
 
+		// A manifest is replaced as soon as most of it is about tables that are gone. It has their
+		// first and last keys, and Purge has no other way to get rid of it.
+		MaxManifestFileSize: 1,
+
 		// An existing store keeps its format. Raising it cannot be undone, so an
 		// operator has to decide it; an upgrade of the program must not do it.
 		FormatMajorVersion: pebble.FormatMinSupported,

@@ -32,8 +32,7 @@ import (
 // A DB is an ordered set of rows on one disk, which only one process can open. Open
 // opens it, Close closes it.
 //
-// Any number of goroutines may read. Only one goroutine may call Commit at a time;
-// there is no lock for it, because the host has a single writer anyway.
+// Any number of goroutines may read. Commits take turns.
 type DB struct {
 	cfg   Config
 	log   *slog.Logger
@@ -42,7 +41,9 @@ type DB struct {
 	files *files // with the identity; its incarnation does not change after Open
 	sheet *metrics
 
-	group writer // owned by the committer
+	committing sync.Mutex // held during a commit; guards group; taken before viewMu
+	group      writer
+	era        atomic.Pointer[era] // of the views that are created now
 
 	scrape sync.Mutex // held while Pebble's metrics are read and by Close; taken before viewMu
 
@@ -114,6 +115,7 @@ func Open(cfg Config) (*DB, error) {
 // serve creates the first view and starts the two workers. Close ends them.
 func (d *DB) serve() error {
 	d.group.batch, d.group.mark = d.db.NewBatch(), d.files.id.mark()
+	d.era.Store(&era{})
 	d.view = newView(d)
 	d.serving.Store(true)
 	if fault := d.fault.Load(); fault != nil {
@@ -216,8 +218,15 @@ func (d *DB) Secret() [secretBytes]byte { return d.files.id.secret }
 // write wins. An error is final: whether the group was stored is unknown until the
 // store is opened again, so the process must end without answering anybody.
 //
-// Only one goroutine may call Commit at a time. Commit does not keep the group.
+// Commit does not keep the group.
 func (d *DB) Commit(group []entity.Write) error {
+	d.committing.Lock()
+	defer d.committing.Unlock()
+	return d.commit(group)
+}
+
+// commit is Commit while d.committing is held.
+func (d *DB) commit(group []entity.Write) error {
 	if fault := d.fault.Load(); fault != nil {
 		return *fault
 	}

@@ -48,9 +48,9 @@ func (d *DB) checkCommit(now time.Duration) {
 // flush's fsync. The anchor only keeps the rows that were overwritten within the last
 // second.
 func (d *DB) upkeep() {
-	anchor := d.db.NewSnapshot()
+	anchor := newView(d)
 	defer func() {
-		if err := anchor.Close(); err != nil {
+		if err := anchor.drop(); err != nil {
 			d.log.Error("a snapshot could not be closed", "err", err)
 		}
 	}()
@@ -65,8 +65,8 @@ func (d *DB) upkeep() {
 			d.keepRoom()
 			d.pacer.look()
 			last := anchor
-			anchor = d.db.NewSnapshot()
-			if err := last.Close(); err != nil {
+			anchor = newView(d)
+			if err := last.drop(); err != nil {
 				d.log.Error("a snapshot could not be closed", "err", err)
 			}
 		}

@@ -21,6 +21,7 @@ import (
 type View struct {
 	d    *DB
 	snap *pebble.Snapshot
+	era  *era
 	refs int // readers, plus the DB while this is the current view; guarded by d.viewMu
 
 	mu   sync.Mutex
@@ -34,9 +35,13 @@ var _ entity.Reader = (*View)(nil)
 // (BenchmarkScan).
 const maxIdle = 4
 
-// newView returns a view of everything that is visible in Pebble. Only the committer
-// calls it, between commits, when everything visible is also durable.
-func newView(d *DB) *View { return &View{d: d, snap: d.db.NewSnapshot(), refs: 1} }
+// newView returns a view of everything that is visible in Pebble. It may be read
+// only if it was created between commits, when everything visible is also durable.
+func newView(d *DB) *View {
+	era := d.era.Load()
+	era.views.Add(1)
+	return &View{d: d, snap: d.db.NewSnapshot(), era: era, refs: 1}
+}
 
 // View returns the durable view. The caller must Close it soon, because compactions
 // cannot remove what an open view shows.
@@ -85,6 +90,7 @@ func (v *View) drop() error {
 	if left > 0 {
 		return nil
 	}
+	defer v.era.views.Add(-1)
 	var err error
 	for _, it := range v.idle {
 		err = errors.Join(err, it.Close())

@@ -134,7 +134,7 @@ type Operator struct {
 	BackupDir string `koanf:"backup_dir"`
 }
 
-// Storage has sizes in bytes, which can be written as "64MiB" or "1GiB".
+// Storage configures the store. Sizes in bytes can be written as "64MiB" or "1GiB".
 type Storage struct {
 	// CacheBytes is the memory for cached data from the disk. Default 256 MiB, enough for
 	// about a million messages, or an eighth of the memory of the machine or the cgroup if
@@ -148,6 +148,10 @@ type Storage struct {
 	// 1 GiB, which compactions may need. With 0 it never refuses, and stops when the disk is
 	// full.
 	MinFreeBytes int64 `koanf:"min_free_bytes"`
+	// PurgeEvery is how often the bytes of everything that was erased, revoked or has expired are
+	// removed from the files of the store, from 1h to 30d. That rewrites most of the store. After an
+	// erasure it happens earlier, as far as a hundredth of a core allows. Default 24h.
+	PurgeEvery time.Duration `koanf:"purge_every"`
 }
 
 // Log configures the log.
@@ -218,7 +222,7 @@ func Default() Config {
 	return Config{
 		DataDir: "data",
 		Listen:  Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},
-		Storage: Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30},
+		Storage: Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30, PurgeEvery: 24 * time.Hour},
 		Tenants: map[string]Tenant{demoTenant: {Profile: demoProfile, Policy: policy}},
 
 		Web:                      true,

@@ -115,7 +115,7 @@ func TestAFileSetsEachKind(t *testing.T) {
 	want := Config{
 		DataDir: "/var/lib/kith",
 		Listen:  Listen{WS: "127.0.0.1:9000", TCP: "127.0.0.1:9003", HTTP: "[::1]:9001", Internal: ":9002"},
-		Storage: Storage{1 << 30, 32 << 20, 0},
+		Storage: Storage{1 << 30, 32 << 20, 0, 24 * time.Hour},
 		Operator: Operator{
 			Socket: "/run/kith/operator.sock", Names: []string{"kith"},
 			MetricsTokenFile: "/etc/kith/metrics.token", BackupDir: "/backups",

@@ -27,6 +27,7 @@ type erasureList struct {
 	host.Adviser
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
+	purger        *purger
 	log           *slog.Logger
 
 	applied atomic.Bool // the start is over: all people in the list are erased
@@ -78,6 +79,7 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 	}
 	if err = l.update(line); err == nil {
 		l.written.Store(line, true)
+		l.purger.hurry()
 	}
 	return err
 }

@@ -3,14 +3,18 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"kith/storage"
 )
@@ -34,25 +38,8 @@ func (s *served) confide(t *testing.T) json.Number {
 	return id
 }
 
-// compacted compacts the store of a stopped server, as the server itself does in time. The files can
-// then be searched, because they are not compressed.
-func compacted(t *testing.T, dir string) {
-	t.Helper()
-	o := &pebble.Options{FormatMajorVersion: pebble.FormatNewest, Logger: mute{}}
-	o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
-	db, err := pebble.Open(filepath.Join(dir, storeFolder), o)
-	must(t, err)
-	must(t, db.Compact(t.Context(), []byte{0}, bytes.Repeat([]byte{0xFF}, 32), false))
-	must(t, db.Close())
-}
-
-type mute struct{}
-
-func (mute) Infof(string, ...any)  {}
-func (mute) Errorf(string, ...any) {}
-func (mute) Fatalf(string, ...any) {}
-
-// leftIn returns the canaries that the files of a folder contain.
+// leftIn returns the canaries that the files of a folder contain. Tables are also searched with their
+// blocks uncompressed.
 func leftIn(t *testing.T, dir string) (left []string) {
 	t.Helper()
 	must(t, filepath.WalkDir(dir, func(path string, f fs.DirEntry, err error) error {
@@ -60,6 +47,9 @@ func leftIn(t *testing.T, dir string) (left []string) {
 			return err
 		}
 		text, err := os.ReadFile(path)
+		if filepath.Ext(path) == ".sst" {
+			text = append(text, allVersions(t, text)...)
+		}
 		for _, canary := range canaries {
 			if bytes.Contains(text, []byte(canary)) {
 				left = append(left, canary+" in "+filepath.Base(path))
@@ -70,28 +60,104 @@ func leftIn(t *testing.T, dir string) (left []string) {
 	return left
 }
 
-func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.confide(t)
-	s.end(t)
-	copied := t.TempDir()
-	must(t, os.CopyFS(copied, os.DirFS(s.dir)))
-	compacted(t, copied)
-	if left := leftIn(t, copied); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
-		t.Fatalf("the test does not find what is there: only %v", left)
+// allVersions returns all keys and values of a table, also those that are deleted or overwritten.
+func allVersions(t *testing.T, table []byte) (all []byte) {
+	t.Helper()
+	o := &pebble.Options{}
+	o.EnsureDefaults()
+	r, err := sstable.NewMemReader(table, o.MakeReaderOptions())
+	must(t, err)
+	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
+	must(t, err)
+	for kv := it.First(); kv != nil; kv = it.Next() {
+		val, _, err := kv.Value(nil)
+		must(t, err)
+		all = append(append(all, kv.K.UserKey...), val...)
 	}
-	s = serve(t, s.dir)
-	var out bytes.Buffer
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
-	if !strings.HasPrefix(out.String(), "ann was erased at ") {
-		t.Errorf("kith erase printed %q", out.String())
-	}
+	must(t, errors.Join(it.Close(), r.Close()))
+	return all
+}
+
+// purgesAfter lets time pass for the purger, waits for the purge that must then come, and ends the server.
+func (s *served) purgesAfter(t *testing.T, passed time.Duration) {
+	t.Helper()
 	s.settled()
+	p := s.purger
+	p.mu.Lock()
+	p.began, p.erased = p.began-int64(passed.Seconds()), p.erased-int64(passed.Seconds())
+	began := p.began
+	p.mu.Unlock()
+	for since, done := time.Now(), false; !done; time.Sleep(settleEvery) {
+		if time.Since(since) > patience {
+			t.Fatalf("%v later there is no purge", passed)
+		}
+		p.mu.Lock()
+		done = p.began != began
+		p.mu.Unlock()
+	}
 	s.end(t)
-	must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
-	compacted(t, s.dir)
+}
+
+func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		s := serve(t, t.TempDir())
+		s.confide(t)
+		if restarts {
+			s.end(t)
+			s = serve(t, s.dir)
+			s.end(t)
+			if left := leftIn(t, s.dir); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
+				t.Fatalf("the test does not find what is there: only %v", left)
+			}
+			s = serve(t, s.dir)
+		}
+		var out bytes.Buffer
+		must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
+		if !strings.HasPrefix(out.String(), "ann was erased at ") {
+			t.Errorf("kith erase printed %q", out.String())
+		}
+		if restarts {
+			s.end(t)
+			s = serve(t, s.dir)
+		}
+		s.purgesAfter(t, purgeAfter)
+		must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
+		if left := leftIn(t, s.dir); len(left) > 0 {
+			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
+		}
+	}
+}
+
+func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
+	s := serve(t, t.TempDir())
+	id := s.direct(t)
+	seq := s.say(t, "ann", id, "canary-word")
+	s.do(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
+	s.purgesAfter(t, 24*time.Hour)
 	if left := leftIn(t, s.dir); len(left) > 0 {
-		t.Errorf("after the erasure there is still %v", left)
+		t.Errorf("there is still %v", left)
+	}
+}
+
+func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
+	const began = 1_000_000
+	for _, c := range []struct {
+		what              string
+		took              time.Duration
+		erased, now, want int64 // seconds after the last purge began
+	}{
+		{"nobody was erased", time.Second, -began, 10, 86400},
+		{"the last purge had it", time.Second, -60, 10, 86400},
+		{"the last purge may have been too early", time.Second, -59, 10, 100},
+		{"a small store", time.Second, 5000, 5001, 5060},
+		{"a large store", time.Minute, 100, 200, 6000},
+		{"a very large store", time.Hour, 100, 4000, 86400},
+		{"the clock was ahead", time.Second, -began, -500, -500},
+	} {
+		p := &purger{every: 24 * time.Hour, began: began, took: c.took, erased: began + c.erased, now: func() time.Time { return time.Unix(began+c.now, 0) }}
+		if got := p.due().Unix() - began; got != c.want {
+			t.Errorf("%s: the next purge is after %d s, want %d", c.what, got, c.want)
+		}
 	}
 }
 
@@ -133,8 +199,7 @@ func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
 	if got := again.history(t, id); got[2] != "" || got[3] != "hello ann" {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
-	again.end(t)
-	compacted(t, data)
+	again.purgesAfter(t, purgeAfter)
 	if left := leftIn(t, data); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}

@@ -26,11 +26,12 @@ const (
 	fingerprintsFolder = "fingerprints" // of the keys; not among them, so that it stays if they are lost
 	socketFile         = "operator.sock"
 	restoredFile       = "restored.txt" // the incarnation of the store, and when it was first served
+	purgedFile         = "purged.txt"   // the times of the purger
 )
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
-	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, erasedFile, figuresFile, socketFile, restoredFile,
+	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, erasedFile, figuresFile, socketFile, restoredFile, purgedFile,
 	storeFolder + storage.DraftSuffix, "lost+found",
 }
 

@@ -63,6 +63,7 @@ type node struct {
 	backups   string     // their folder
 	backingUp sync.Mutex // held while a backup is made
 	erased    *erasureList
+	purger    *purger
 
 	backupFailed atomic.Bool // the last one
 
@@ -131,7 +132,8 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if n.backups, err = config.backupDir(); err != nil {
 		return nil, err
 	}
-	n.erased = &erasureList{Adviser: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, log: log}
+	n.purger = newPurger(config, n.db, log)
+	n.erased = &erasureList{Adviser: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
 		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},
@@ -212,7 +214,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return fmt.Errorf("webhooks: %w", err)
 	}
 	n.host.Register(n.metrics)
-	n.metrics.MustRegister(n.db.Collector())
+	n.metrics.MustRegister(n.db.Collector(), n.purger.collector())
 	socket, err := n.config.operatorSocket()
 	if err != nil {
 		return err
@@ -331,6 +333,7 @@ func (n *node) start() error {
 		go n.certify() // Until the node is stopped.
 		n.console.Monitor.Mark(monitor.Start, version, 0)
 		n.background.Go(func() { n.console.Monitor.Run(n.draining) })
+		n.background.Go(func() { n.purger.run(n.draining) })
 		return nil
 	case err := <-n.failed:
 		if errors.Is(err, syscall.EACCES) {

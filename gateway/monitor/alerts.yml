@@ -55,6 +55,11 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Something could not be delivered. See kith deadletters list."}
 
+      - alert: KithPurgeLate
+        expr: kith_storage_purge_late_seconds > 6 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "Deleted data stays in the files of the store for too long. The log says why; restarts make a purge begin anew."}
+
       - alert: KithWebhookFails
         expr: >-
           sum without (outcome) (rate(kith_webhook_attempts_total{outcome!~"delivered|vanished|unconfigured"}[15m]))

@@ -1,0 +1,209 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"kith/actors/entity"
+)
+
+// Pebble deletes a row by writing a note, and drops the old bytes only when a compaction happens to
+// meet both. Even a compaction of everything leaves them in four places: in tables that were written
+// while a snapshot still showed the row, in logs that wait to be reused, in tables that an idle
+// iterator has open, and, of keys, in manifests, which have the first and last key of each table
+// that there ever was.
+
+const (
+	// pieceBytes is how much of the store is compacted at once. The disk needs room for as much again,
+	// and other compactions of these tables wait. 256 MiB: some seconds, and a quarter of the usual
+	// MinFreeBytes.
+	pieceBytes = 256 << 20
+	// purgePoll is how often a purge looks whether it can go on.
+	purgePoll = 20 * time.Millisecond
+)
+
+// An era counts the open views that were created between two moments.
+type era struct{ views atomic.Int64 }
+
+// Purge returns nil when no file of the store has anything that was deleted or overwritten before
+// the call. It rewrites all tables in whose range something was written since the last purge, which in a
+// store in use is nearly all. Commits and reads go on meanwhile.
+//
+// One goroutine at a time may call it, and it must have returned before Close.
+func (d *DB) Purge(ctx context.Context) error {
+	switch {
+	case d.cfg.ReadOnly:
+		return ErrReadOnly
+	case d.Low():
+		return fmt.Errorf("storage: purge: %w", ErrFull)
+	}
+	var damage error // It does not keep the other tables from being purged.
+	for _, step := range []func(context.Context) error{d.outlive, d.flush, d.touchStale, d.outlive, d.compactAll, d.shed} {
+		switch err := step(ctx); {
+		case isDamage(err) && ctx.Err() == nil:
+			damage = err
+		case err != nil:
+			return fmt.Errorf("storage: purge: %w", err)
+		}
+	}
+	if damage != nil {
+		return fmt.Errorf("storage: purge: %w: %w", ErrDamaged, damage)
+	}
+	return nil
+}
+
+// outlive waits until all views that are open now are closed.
+func (d *DB) outlive(ctx context.Context) error {
+	d.committing.Lock()
+	old := d.era.Swap(&era{})
+	err := d.advance()
+	d.committing.Unlock()
+	if err != nil {
+		return d.fail(err)
+	}
+	return d.await(ctx, func() (bool, error) { return old.views.Load() == 0, nil })
+}
+
+// flush writes the memtable to a table, and waits for a moment without compactions: one that began
+// earlier keeps rows for views that are closed by now.
+func (d *DB) flush(ctx context.Context) error {
+	if err := d.flushed(ctx); err != nil {
+		return err
+	}
+	return d.await(ctx, func() (bool, error) { return d.db.Metrics().Compact.NumInProgress == 0, nil })
+}
+
+func (d *DB) flushed(ctx context.Context) error {
+	done, err := d.db.AsyncFlush()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-done:
+		return nil
+	case <-d.faulted:
+		return *d.fault.Load()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// touchStale touches each table that has deletions or old versions of rows. Otherwise Pebble may
+// leave it as it is, because nothing lies above it.
+func (d *DB) touchStale(ctx context.Context) (err error) {
+	levels, err := d.db.SSTables(pebble.WithProperties())
+	for _, t := range slices.Concat(levels...) {
+		if p := t.Properties; ctx.Err() == nil && p.NumDeletions+p.NumRangeDeletions+p.SnapshotPinnedKeys > 0 {
+			err = errors.Join(err, d.touch(t.Smallest.UserKey))
+		}
+	}
+	return err
+}
+
+// touch writes a row again as it is, or deletes it again.
+func (d *DB) touch(key []byte) error {
+	d.committing.Lock()
+	defer d.committing.Unlock()
+	val, _, err := d.Get(key)
+	if err != nil {
+		return err
+	}
+	return d.commit([]entity.Write{{Key: key, Val: val}})
+}
+
+// compactAll moves all rows to the last level, piece by piece.
+func (d *DB) compactAll(ctx context.Context) (damage error) {
+	if err := d.flushed(ctx); err != nil {
+		return err
+	}
+	levels, err := d.db.SSTables()
+	if err != nil {
+		return err
+	}
+	bounds := pieces(slices.Concat(levels...), pieceBytes)
+	for i := 1; i < len(bounds); i++ {
+		switch err := d.db.Compact(ctx, bounds[i-1], bounds[i], false); {
+		case isDamage(err):
+			damage = err
+		case err != nil:
+			return err
+		}
+	}
+	return damage
+}
+
+// pieces returns ascending keys that enclose all tables, with about so many bytes between two of them.
+func pieces(tables []pebble.SSTableInfo, most uint64) (bounds [][]byte) {
+	slices.SortFunc(tables, func(a, b pebble.SSTableInfo) int { return bytes.Compare(a.Largest.UserKey, b.Largest.UserKey) })
+	bounds = [][]byte{{}}
+	size := uint64(0)
+	for i, t := range tables {
+		end := append(bytes.Clone(t.Largest.UserKey), 0)
+		if size += t.Size; (size >= most || i == len(tables)-1) && !bytes.Equal(end, bounds[len(bounds)-1]) {
+			bounds, size = append(bounds, end), 0
+		}
+	}
+	return bounds
+}
+
+// lastKey is behind all rows, so that to touch it rewrites no table.
+var lastKey = bytes.Repeat([]byte{0xFF}, keyBytes)
+
+// shed waits until all logs and manifests that there are now, and all tables that are not needed, are
+// deleted. Pebble has no call for that: it deletes them after some flushes. The commit before each
+// flush also ends the view with its idle iterators.
+func (d *DB) shed(ctx context.Context) error {
+	old, err := d.cfg.disk().List(d.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	return d.await(ctx, func() (bool, error) {
+		if old, err = d.unneeded(old); err != nil || len(old) == 0 {
+			return true, err
+		}
+		if !slices.ContainsFunc(old, func(name string) bool { return !isTable(name) }) {
+			return false, d.outlive(ctx) // A reader has them open, or they are still being written.
+		}
+		if err := d.touch(lastKey); err != nil {
+			return false, err
+		}
+		return false, d.flushed(ctx)
+	})
+}
+
+// unneeded returns those of some files that still exist and are logs, manifests, or tables that are not in use.
+func (d *DB) unneeded(names []string) ([]string, error) {
+	there, listErr := d.cfg.disk().List(d.cfg.Dir)
+	levels, err := d.db.SSTables()
+	unneeded := map[string]bool{}
+	for _, name := range there {
+		unneeded[name] = isLog(name) || isManifest(name) || isTable(name)
+	}
+	for _, t := range slices.Concat(levels...) {
+		delete(unneeded, t.BackingSSTNum.String()+".sst")
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return !unneeded[name] }), errors.Join(listErr, err)
+}
+
+// await calls done until it returns true or an error.
+func (d *DB) await(ctx context.Context, done func() (bool, error)) error {
+	for {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(purgePoll):
+		case <-d.faulted:
+			return *d.fault.Load()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
