@@ -28,6 +28,7 @@ func (s *site) openAPI() []byte {
 		schemas[typeName(m.rpc.Input())] = s.schema(m.rpc.Input(), m.required())
 		schemas[typeName(m.rpc.Output())] = s.schema(m.rpc.Output(), nil)
 	}
+	paths["/v1/export"] = object{"get": s.download()}
 	s.addEventSchemas(schemas)
 	return must(json.Marshal(object{
 		"openapi": "3.0.3", "servers": []object{{"url": "/"}}, "tags": tags, "paths": paths,
@@ -58,6 +59,18 @@ func (s *site) operation(m *method) object {
 		op["parameters"] = []object{{"name": "Kith-User", "in": "header", "description": "The user as whom a server key acts.", "schema": object{"type": "string"}}}
 	}
 	return op
+}
+
+// download describes the one address that is not a method.
+func (s *site) download() object {
+	return object{
+		"operationId": "downloadExport", "tags": []string{"Accounts"}, "externalDocs": object{"url": s.address("calls")},
+		"summary": "Returns the copy of the caller's data that Accounts.Export has prepared.",
+		"responses": object{
+			"200":     object{"description": "The copy.", "content": object{"application/zip": object{"schema": object{"type": "string", "format": "binary"}}}},
+			"default": object{"description": "A refusal.", "content": object{"application/problem+json": object{"schema": ref("Problem")}}},
+		},
+	}
 }
 
 func (s *site) schema(d protoreflect.Descriptor, required []string) object {

@@ -56,6 +56,19 @@ func SideOf(v entity.Viewer, m *pb.Member) pb.Side {
 	}
 }
 
+// ClosedAt returns the people of a direct conversation whose sides were closed at an event.
+func ClosedAt(v entity.Viewer, seq uint64) (users []string) {
+	if info := Of(v); info.GetType() != pb.Conversation_DIRECT || info.Members == 2 && seq >= info.LatestFrom {
+		return nil
+	}
+	for _, m := range Members.Scan(v, nil) {
+		if !(entity.Reach{Intervals: m.Readable}).Allows(seq) {
+			users = append(users, m.UserId)
+		}
+	}
+	return users
+}
+
 // Turn changes the side of a member of a direct conversation. A side that was closed reads from
 // now on. gone removes the dialog of the member.
 func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {

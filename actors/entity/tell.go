@@ -45,6 +45,10 @@ func (tx *Tx) Tell(to Ref, req Message) {
 // several Steps and other calls can run in between. req says where to continue.
 func (tx *Tx) Continue(req Message) { tx.send(tx.ref, req) }
 
+// Told reports whether the command is a tell. Nobody reads its reply, and while it is refused as
+// overloaded, all later tells of its sender wait.
+func (tx *Tx) Told() bool { return tx.told }
+
 // nextTell is the number of the next tell.
 func (tx *Tx) nextTell() uint64 {
 	head := outboxHead.Edit(tx)
@@ -77,7 +81,10 @@ func (tx *Tx) send(to Ref, req Message) {
 // refused counts as received, and is not retried. One that is overloaded or panics does not.
 func (m *Memory) Hear(r *Registry, t *Tell, turn Turn) Outcome {
 	return m.guard(func() Outcome {
-		remember := func(tx *Tx) { heard.Put(tx, t.heardKey(), &pb.Heard{Number: t.Number}) }
+		remember := func(tx *Tx) {
+			tx.told = true
+			heard.Put(tx, t.heardKey(), &pb.Heard{Number: t.Number})
+		}
 		tx := m.begin(r, &t.Call, turn)
 		if last, ok := heard.Get(tx, t.heardKey()); ok && last.Number >= t.Number {
 			return Outcome{Heard: true}

@@ -36,6 +36,7 @@ type Tx struct {
 	gone     []seqs      // events that this Step has rewritten or deleted
 	saved    []requested // the answers to requests that these events had
 	err      *Error      // of the first After hook that refused
+	told     bool        // the command is a tell
 	emptied  bool        // this Step has deleted all rows of the entity
 	answers  Answers     // to the questions of earlier runs of this Step
 

@@ -976,6 +976,7 @@ func (x *RecordErasureRequest) GetClaimedAt() int64 {
 
 type RecordErasureResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Followed      bool                   `protobuf:"varint,1,opt,name=followed,proto3" json:"followed,omitempty"` // The tenant has a webhook, which may not have heard of the erasure yet.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1008,6 +1009,13 @@ func (x *RecordErasureResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RecordErasureResponse.ProtoReflect.Descriptor instead.
 func (*RecordErasureResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *RecordErasureResponse) GetFollowed() bool {
+	if x != nil {
+		return x.Followed
+	}
+	return false
 }
 
 type ForgetPersonRequest struct {
@@ -1451,7 +1459,8 @@ func (*ForgetRelativeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
-// AccountErased is the last event of a user. The server signs out all of their devices.
+// AccountErased is the last event of a user, whether they or the operator have deleted the account, or it
+// was not used for too long. The server signs out all of their devices.
 type AccountErased struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1643,8 +1652,9 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
-	"claimed_at\x18\x03 \x01(\x03R\tclaimedAt\"\x17\n" +
-	"\x15RecordErasureResponse\"W\n" +
+	"claimed_at\x18\x03 \x01(\x03R\tclaimedAt\"3\n" +
+	"\x15RecordErasureResponse\x12\x1a\n" +
+	"\bfollowed\x18\x01 \x01(\bR\bfollowed\"W\n" +
 	"\x13ForgetPersonRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\fR\x05after\x12\x16\n" +

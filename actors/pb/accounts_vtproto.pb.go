@@ -388,6 +388,7 @@ func (m *RecordErasureResponse) CloneVT() *RecordErasureResponse {
 		return (*RecordErasureResponse)(nil)
 	}
 	r := new(RecordErasureResponse)
+	r.Followed = m.Followed
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1499,6 +1500,16 @@ func (m *RecordErasureResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Followed {
+		i--
+		if m.Followed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x8
+	}
 	return len(dAtA) - i, nil
 }
 
@@ -2307,6 +2318,9 @@ func (m *RecordErasureResponse) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
+	if m.Followed {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4121,6 +4135,26 @@ func (m *RecordErasureResponse) UnmarshalVT(dAtA []byte) error {
 			return fmt.Errorf("proto: RecordErasureResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Followed", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Followed = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

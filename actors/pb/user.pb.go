@@ -41,10 +41,14 @@ type Account struct {
 	Places   uint32 `protobuf:"varint,8,opt,name=places,proto3" json:"places,omitempty"`               // How many other entities were told to forget the user.
 	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device of theirs last connected, in Unix milliseconds, rounded down to the day.
 	// After how many days without use the account is deleted; 0: what the server does otherwise.
-	IdleDays      uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	IdleSince     int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
-	SuspendedFor  string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // Why the tenant keeps them out; empty: it does not.
-	ActedAt       int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for a server key. The security log has it, too.
+	IdleDays     uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
+	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
+	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // Why the tenant keeps them out; empty: it does not.
+	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for a server key. The security log has it, too.
+	// The user id and the seq of AccountErased, for the tenant's webhook: the log is deleted before that has
+	// the event. If the tenant has no webhook, they go with the log.
+	ErasedId      string `protobuf:"bytes,14,opt,name=erased_id,json=erasedId,proto3" json:"erased_id,omitempty"`
+	ErasedSeq     uint64 `protobuf:"varint,15,opt,name=erased_seq,json=erasedSeq,proto3" json:"erased_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,11 +174,25 @@ func (x *Account) GetActedAt() int64 {
 	return 0
 }
 
+func (x *Account) GetErasedId() string {
+	if x != nil {
+		return x.ErasedId
+	}
+	return ""
+}
+
+func (x *Account) GetErasedSeq() uint64 {
+	if x != nil {
+		return x.ErasedSeq
+	}
+	return 0
+}
+
 var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xd0\x03\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8c\x04\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -192,7 +210,10 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
 	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
 	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x1f\n" +
-	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12\x1b\n" +
+	"\terased_id\x18\x0e \x01(\tR\berasedId\x12\x1d\n" +
+	"\n" +
+	"erased_seq\x18\x0f \x01(\x04R\terasedSeq:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

@@ -37,6 +37,8 @@ func (m *Account) CloneVT() *Account {
 	r.IdleSince = m.IdleSince
 	r.SuspendedFor = m.SuspendedFor
 	r.ActedAt = m.ActedAt
+	r.ErasedId = m.ErasedId
+	r.ErasedSeq = m.ErasedSeq
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -77,6 +79,18 @@ func (m *Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ErasedSeq != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ErasedSeq))
+		i--
+		dAtA[i] = 0x78
+	}
+	if len(m.ErasedId) > 0 {
+		i -= len(m.ErasedId)
+		copy(dAtA[i:], m.ErasedId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ErasedId)))
+		i--
+		dAtA[i] = 0x72
 	}
 	if m.ActedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ActedAt))
@@ -201,6 +215,13 @@ func (m *Account) SizeVT() (n int) {
 	}
 	if m.ActedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ActedAt))
+	}
+	l = len(m.ErasedId)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ErasedSeq != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ErasedSeq))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -505,6 +526,57 @@ func (m *Account) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ActedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 14:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ErasedId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ErasedId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ErasedSeq", wireType)
+			}
+			m.ErasedSeq = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ErasedSeq |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

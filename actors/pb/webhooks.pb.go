@@ -74,17 +74,63 @@ func (x *ShowWebhookRequest) GetSeq() uint64 {
 	return 0
 }
 
+type ShowAccountWebhookRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowAccountWebhookRequest) Reset() {
+	*x = ShowAccountWebhookRequest{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowAccountWebhookRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowAccountWebhookRequest) ProtoMessage() {}
+
+func (x *ShowAccountWebhookRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowAccountWebhookRequest.ProtoReflect.Descriptor instead.
+func (*ShowAccountWebhookRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ShowAccountWebhookRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 type ShowWebhookResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`   // "message.sent"
-	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"` // Absent: the event is no longer in the log.
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // "message.sent"
+	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent: the event is no longer in the log.
+	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // Whose account it is.
+	HiddenFrom    []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // People of a direct conversation who do not get the event.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShowWebhookResponse) Reset() {
 	*x = ShowWebhookResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -96,7 +142,7 @@ func (x *ShowWebhookResponse) String() string {
 func (*ShowWebhookResponse) ProtoMessage() {}
 
 func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[1]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -109,7 +155,7 @@ func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ShowWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ShowWebhookResponse) GetType() string {
@@ -126,6 +172,20 @@ func (x *ShowWebhookResponse) GetEvent() *Event {
 	return nil
 }
 
+func (x *ShowWebhookResponse) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ShowWebhookResponse) GetHiddenFrom() []string {
+	if x != nil {
+		return x.HiddenFrom
+	}
+	return nil
+}
+
 type CheckMessageRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -137,7 +197,7 @@ type CheckMessageRequest struct {
 
 func (x *CheckMessageRequest) Reset() {
 	*x = CheckMessageRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -149,7 +209,7 @@ func (x *CheckMessageRequest) String() string {
 func (*CheckMessageRequest) ProtoMessage() {}
 
 func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -162,7 +222,7 @@ func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageRequest.ProtoReflect.Descriptor instead.
 func (*CheckMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CheckMessageRequest) GetConversationId() uint64 {
@@ -198,7 +258,7 @@ type CheckMessageResponse struct {
 
 func (x *CheckMessageResponse) Reset() {
 	*x = CheckMessageResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +270,7 @@ func (x *CheckMessageResponse) String() string {
 func (*CheckMessageResponse) ProtoMessage() {}
 
 func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +283,7 @@ func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageResponse.ProtoReflect.Descriptor instead.
 func (*CheckMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CheckMessageResponse) GetRefused() bool {
@@ -254,10 +314,15 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"&actors/feature/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
 	"\x12ShowWebhookRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"O\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"-\n" +
+	"\x19ShowAccountWebhookRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x89\x01\n" +
 	"\x13ShowWebhookResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12$\n" +
-	"\x05event\x18\x02 \x01(\v2\x0e.kith.v1.EventR\x05event\"|\n" +
+	"\x05event\x18\x02 \x01(\v2\x0e.kith.v1.EventR\x05event\x12\x17\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1f\n" +
+	"\vhidden_from\x18\x04 \x03(\tR\n" +
+	"hiddenFrom\"|\n" +
 	"\x13CheckMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x10\n" +
@@ -265,10 +330,11 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy2\xc2\x01\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy2\xa2\x02\n" +
 	"\bWebhooks\x12S\n" +
 	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12a\n" +
-	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +
+	"\vShowAccount\x12\".kith.v1.ShowAccountWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_webhooks_webhooks_proto_rawDescOnce sync.Once
@@ -282,24 +348,27 @@ func file_actors_feature_webhooks_webhooks_proto_rawDescGZIP() []byte {
 	return file_actors_feature_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
-	(*ShowWebhookRequest)(nil),   // 0: kith.v1.ShowWebhookRequest
-	(*ShowWebhookResponse)(nil),  // 1: kith.v1.ShowWebhookResponse
-	(*CheckMessageRequest)(nil),  // 2: kith.v1.CheckMessageRequest
-	(*CheckMessageResponse)(nil), // 3: kith.v1.CheckMessageResponse
-	(*Event)(nil),                // 4: kith.v1.Event
-	(*Content)(nil),              // 5: kith.v1.Content
+	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
+	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
+	(*ShowWebhookResponse)(nil),       // 2: kith.v1.ShowWebhookResponse
+	(*CheckMessageRequest)(nil),       // 3: kith.v1.CheckMessageRequest
+	(*CheckMessageResponse)(nil),      // 4: kith.v1.CheckMessageResponse
+	(*Event)(nil),                     // 5: kith.v1.Event
+	(*Content)(nil),                   // 6: kith.v1.Content
 }
 var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
-	4, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
-	5, // 1: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
-	2, // 2: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
+	5, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
+	6, // 1: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
+	3, // 2: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
 	0, // 3: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
-	3, // 4: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
-	1, // 5: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
+	1, // 4: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
+	4, // 5: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
+	2, // 6: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
+	2, // 7: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
+	5, // [5:8] is the sub-list for method output_type
+	2, // [2:5] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
 	2, // [2:2] is the sub-list for extension extendee
 	0, // [0:2] is the sub-list for field type_name
@@ -319,7 +388,7 @@ func file_actors_feature_webhooks_webhooks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

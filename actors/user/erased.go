@@ -7,9 +7,9 @@ import (
 	"kith/actors/pb"
 )
 
-// Of an erased person only the row of their account is left for some time, without their user id.
-// It refuses everything that still comes for them: calls of their devices, and tells that were on
-// their way. The feature accounts writes it.
+// Of an erased person only the row of their account is left for some time. It has their user id only
+// for a webhook. It refuses everything that still comes for them: calls of their devices, and tells
+// that were on their way. The feature accounts writes it.
 
 // Traces has the entities that know something about the user, if no other row of the user names
 // them.

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/gateway/outbound"
 	"kith/storage"
 )
 
@@ -24,7 +24,7 @@ import (
 // All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
 // asked again faster than they were answered.
 type erasureList struct {
-	host.Adviser
+	webhooks      *outbound.Worker
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
 	purger        *purger
@@ -44,7 +44,7 @@ type erasureList struct {
 func (l *erasureList) Answer(q *entity.Question, done func()) {
 	req, ok := q.Req.(*pb.RecordErasureRequest)
 	if !ok {
-		l.Adviser.Answer(q, done)
+		l.webhooks.Answer(q, done)
 		return
 	}
 	go func() { // It ends when the line is written.
@@ -53,7 +53,7 @@ func (l *erasureList) Answer(q *entity.Question, done func()) {
 			q.Answer(nil, entity.Errorf(entity.Overloaded, "the list beside the backups cannot be written"))
 			return
 		}
-		q.Answer(&pb.RecordErasureResponse{}, nil)
+		q.Answer(&pb.RecordErasureResponse{Followed: l.webhooks.Wants(q.To.Tenant)}, nil)
 	}()
 }
 

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -181,17 +179,9 @@ func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
 
 func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 	const messages = 200
-	bodies := make(chan string, 10*messages)
-	up := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // A part is searched as well.
-		bodies <- string(body)
-	}))
-	t.Cleanup(up.Close)
-	hook := func(url string) []string {
-		const key = "tenants.demo.webhook."
-		return []string{key + "url=" + url, key + "insecure_http=true", key + "insecure_private_addresses=true"}
-	}
-	s := serve(t, t.TempDir(), hook("http://127.0.0.1:1")...)
+	h := newTenantServer(t)
+	h.down.Store(true)
+	s := serve(t, t.TempDir(), h.settings...)
 	id := s.direct(t)
 	for range messages {
 		s.say(t, "ann", id, "canary")
@@ -199,9 +189,10 @@ func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 	s.say(t, "bob", id, "the end")
 	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
 	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	staysErased(t, filepath.Join(s.backups, "before"), t.TempDir(), hook(up.URL)...)
-	for body, got := "", (&lines{all: bodies}); !strings.Contains(body, "the end"); {
-		if body = got.next(t); strings.Contains(body, "canary") {
+	h = newTenantServer(t)
+	staysErased(t, filepath.Join(s.backups, "before"), t.TempDir(), h.settings...)
+	for body := ""; !strings.Contains(body, "the end"); {
+		if body = h.next(t); strings.Contains(body, "canary") {
 			t.Fatalf("the webhook got %s", body)
 		}
 	}

@@ -133,7 +133,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	n.purger = newPurger(config, n.db, log)
-	n.erased = &erasureList{Adviser: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
+	n.erased = &erasureList{webhooks: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
 		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},

@@ -24,8 +24,9 @@ import (
 )
 
 const (
-	// showMethod is the method that returns an event as it is to be sent.
-	showMethod = "Webhooks.Show"
+	// showMethod and showAccountMethod return an event as it is to be sent.
+	showMethod        = "Webhooks.Show"
+	showAccountMethod = "Webhooks.ShowAccount"
 
 	// attemptTimeout bounds an attempt, from reading the event to the end of the
 	// response. 10 s: an endpoint that needs longer should respond first and process
@@ -99,11 +100,14 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 	case shown.Event == nil:
 		return vanished, nil
 	}
-	body, err := envelope(e.tenant, event.Ref.ID, shown)
+	a := Attempt{At: time.Now(), Type: shown.Type, Seq: event.Seq}
+	if event.Ref.Kind == pb.Kind_CONVERSATION {
+		a.ConversationID = event.Ref.ID
+	}
+	body, err := envelope(e.tenant, a.ConversationID, shown)
 	if err != nil {
 		return unread, err
 	}
-	a := Attempt{At: time.Now(), Type: shown.Type, ConversationID: event.Ref.ID, Seq: event.Seq}
 	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
 	w.remember(event.Ref.Tenant, a, err)
 	if err != nil && w.ctx.Err() != nil {
@@ -115,10 +119,14 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 // read returns the event in its current state.
 func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookResponse, error) {
 	results := make(chan entity.Result, 1) // There is exactly one result.
-	w.node.Submit(&entity.Call{
+	call := &entity.Call{
 		Method: w.show, To: event.Ref, Caller: entity.Caller{Tenant: event.Ref.Tenant},
 		Req: &pb.ShowWebhookRequest{ConversationId: event.Ref.ID, Seq: event.Seq},
-	}, func(r entity.Result) { results <- r })
+	}
+	if event.Ref.Kind == pb.Kind_USER {
+		call.Method, call.Req = w.showAccount, &pb.ShowAccountWebhookRequest{Seq: event.Seq}
+	}
+	w.node.Submit(call, func(r entity.Result) { results <- r })
 	select {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("read the event: %w", ctx.Err())
@@ -132,8 +140,8 @@ func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookR
 
 // messageID identifies a delivery. It is the same in each attempt. It contains the
 // time, because after a restore another event may get the same seq.
-func messageID(conversation uint64, e *pb.Event) string {
-	return fmt.Sprintf("msg_%d_%d_%s", conversation, e.Seq, strconv.FormatInt(e.At, 36))
+func messageID(of uint64, e *pb.Event) string {
+	return fmt.Sprintf("msg_%d_%d_%s", of, e.Seq, strconv.FormatInt(e.At, 36))
 }
 
 // A message is the body of a delivery.
@@ -145,7 +153,9 @@ type message struct {
 
 type data struct {
 	Tenant         string          `json:"tenant"`
-	ConversationID uint64          `json:"conversation_id"`
+	ConversationID uint64          `json:"conversation_id,omitempty"`
+	UserID         string          `json:"user_id,omitempty"` // instead, for an event of an account
+	HiddenFrom     []string        `json:"hidden_from,omitempty"`
 	Event          json.RawMessage `json:"event"` // as clients receive it
 }
 
@@ -154,7 +164,7 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 	if err != nil {
 		return nil, fmt.Errorf("encode the event: %w", err)
 	}
-	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), data{tenant, conversation, event}})
+	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), data{tenant, conversation, shown.UserId, shown.HiddenFrom, event}})
 	if err != nil {
 		return nil, fmt.Errorf("encode the delivery: %w", err)
 	}

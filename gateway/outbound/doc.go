@@ -2,8 +2,8 @@
 // server. The host stores each task, keeps the order of each entity's tasks, retries those
 // that fail and finally gives up. A Worker makes one attempt whenever the host requests it.
 //
-// So far the only tasks are webhooks. What happens in a tenant's conversations is
-// posted to a URL of the tenant, in the format of Standard Webhooks
+// So far the only tasks are webhooks. What happens in a tenant's conversations and to its
+// accounts is posted to a URL of the tenant, in the format of Standard Webhooks
 // (www.standardwebhooks.com): signed, and with an id that is the same in each attempt.
 // A task only refers to an event. The event is read when it is sent, so a message that
 // was revoked in the meantime is sent as revoked.

@@ -24,7 +24,7 @@ type Status struct {
 type Attempt struct {
 	At             time.Time `json:"at"`
 	Type           string    `json:"type"`
-	ConversationID uint64    `json:"conversation_id"`
+	ConversationID uint64    `json:"conversation_id"` // 0: the event is of an account
 	Seq            uint64    `json:"seq"`
 	Status         int       `json:"status,omitempty"` // of HTTP; 0: there was no answer
 	Error          string    `json:"error,omitempty"`

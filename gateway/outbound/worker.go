@@ -69,11 +69,12 @@ type Config struct {
 // A Worker makes one attempt at each event that it is given. Events wait until Serve is
 // called; then tenants take turns.
 type Worker struct {
-	config  Config
-	show    *entity.Method // reads an event
-	guarded *http.Transport
-	open    *http.Transport // may also connect to addresses that are not public
-	metrics *metrics
+	config      Config
+	show        *entity.Method // reads an event
+	showAccount *entity.Method // reads one of a user
+	guarded     *http.Transport
+	open        *http.Transport // may also connect to addresses that are not public
+	metrics     *metrics
 
 	// These are the constants of the same names and time.Now, except in tests.
 	attemptTimeout                     time.Duration
@@ -141,6 +142,7 @@ func New(cfg Config) (*Worker, error) {
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
 	}
+	w.showAccount = cfg.Registry.ByName(showAccountMethod) // The same feature has it.
 	for name, hook := range cfg.Webhooks {
 		if !hook.Set() {
 			continue

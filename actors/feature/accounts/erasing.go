@@ -16,9 +16,10 @@ const tracesAtOnce = 200
 // rest follows in pages.
 func begin(tx *entity.Tx) {
 	account, _ := user.Accounts.Get(tx)
-	tx.Emit(&pb.AccountErased{})
+	seq := tx.Emit(&pb.AccountErased{})
 	user.Accounts.Put(tx, &pb.Account{
 		ClaimedAt: account.GetClaimedAt(), ErasedAt: tx.Now().UnixMilli(), FreeAt: tx.Now().Add(idKept.Of(tx)).UnixMilli(),
+		ErasedId: account.GetUserId(), ErasedSeq: seq,
 	})
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})
 }
@@ -46,7 +47,8 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		tx.Continue(&pb.EraseAccountPageRequest{UserId: req.UserId, After: next})
 		return resp, nil
 	}
-	if _, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt, ClaimedAt: account.ClaimedAt}); err != nil {
+	recorded, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt, ClaimedAt: account.ClaimedAt})
+	if err != nil {
 		return nil, entity.Errorf(entity.Overloaded, "the list of erased people cannot be written: %s", err)
 	}
 	dead, _ := user.SignedOut.Get(tx)
@@ -56,6 +58,9 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	}
 	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Their tokens stay invalid, also for the next user of the id.
 	account.Done, account.ClaimedAt = true, 0
+	if !recorded.Followed {
+		account.ErasedId, account.ErasedSeq = "", 0
+	}
 	user.Accounts.Put(tx, account)
 	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.FreeAccountRequest{})
 	return resp, nil

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -23,6 +24,25 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content})
 }
 
+func checkScheduled(tx *entity.Tx, req *pb.ScheduleRequest) error {
+	return checkAhead(tx, req.Content)
+}
+
+func checkRescheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) error {
+	return checkAhead(tx, req.Content)
+}
+
+// checkAhead checks a message that is to be sent later, unless the command refuses it anyway.
+func checkAhead(tx *entity.Tx, content *pb.Content) error {
+	if !Checked.Of(tx) || content == nil {
+		return nil
+	}
+	if _, err := conversation.RequireMember(tx); err != nil || conversation.ValidateContent(tx, content) != nil {
+		return nil //nolint:nilerr // The command says why.
+	}
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: content})
+}
+
 func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	if !Checked.Of(tx) {
 		return nil
@@ -32,10 +52,12 @@ func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 }
 
 // check returns an error if the tenant's server refuses the message. If the server does not
-// answer, the policy decides.
+// answer, the policy decides. But a scheduled message then passes, as it did when it was scheduled:
+// all other work of its conversation would wait behind it, also an erasure.
 func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	resp, err := entity.Ask[*pb.CheckMessageResponse](tx, req)
 	switch {
+	case tx.Told() && (err != nil || resp.Busy):
 	case resp.GetBusy():
 		return entity.Errorf(entity.Overloaded, "too many messages are being checked; try again with the same request_id")
 	case err != nil && CheckRequired.Of(tx):

@@ -1,5 +1,5 @@
-// Package webhooks sends the events of conversations to the tenant's own server, if the tenant
-// has configured a webhook.
+// Package webhooks sends the events of conversations and accounts to the tenant's own server, if the
+// tenant has configured a webhook.
 //
 // The worker that delivers an event reads it at the time of delivery. So an edited message is
 // delivered with its current content, a revoked one as revoked, and an event that is no longer in
@@ -12,8 +12,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // Feature is the webhooks of tenants. gateway/outbound sends the events.
@@ -21,23 +23,54 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Outside[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),
 	entity.After(checkEdited),
+	entity.Before(checkScheduled),
+	entity.Before(checkRescheduled),
 	entity.Query(show),
+	entity.Query(showAccount),
 	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{
 		&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{},
 		&pb.DirectOpened{},
 		&pb.GroupCreated{}, &pb.GroupChanged{}, &pb.GroupDissolved{},
 		&pb.ChannelCreated{}, &pb.ChannelChanged{},
 		&pb.MemberJoined{}, &pb.MembersJoined{}, &pb.MemberLeft{}, &pb.MemberRemoved{}, &pb.RoleChanged{},
+		&pb.AccountIdle{}, &pb.AccountErased{},
 	}}),
 }}
 
 // show returns an event for the tenant, which may read everything.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
-	event := v.Event(req.Seq)
-	if event == nil {
-		return &pb.ShowWebhookResponse{}, nil
+	resp := logged(v, req.Seq)
+	resp.HiddenFrom = conversation.ClosedAt(v, req.Seq)
+	return resp, nil
+}
+
+// showAccount is show for an event of a user. Of an erased one it shows only that: their log is gone.
+func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWebhookResponse, error) {
+	account, _ := user.Accounts.Get(v)
+	switch {
+	case account.GetErasedAt() == 0:
+		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // The next user of an id has the same seqs.
+			break
+		}
+		resp := logged(v, req.Seq)
+		resp.UserId = account.GetUserId()
+		return resp, nil
+	case account.ErasedSeq == req.Seq && account.ErasedId != "":
+		erased := (&pb.AccountErased{}).ProtoReflect().Descriptor()
+		number := proto.GetExtension(erased.Options(), pb.E_Event).(*pb.EventType).Number
+		return &pb.ShowWebhookResponse{
+			Type: dotted(string(erased.Name())), UserId: account.ErasedId, Event: &pb.Event{Type: number, Seq: req.Seq, At: account.ErasedAt},
+		}, nil
 	}
-	return &pb.ShowWebhookResponse{Type: dotted(event.Type.Name), Event: v.Visible(event, entity.Everything).Wire()}, nil
+	return &pb.ShowWebhookResponse{}, nil
+}
+
+func logged(v *entity.View, seq uint64) *pb.ShowWebhookResponse {
+	event := v.Event(seq)
+	if event == nil {
+		return &pb.ShowWebhookResponse{}
+	}
+	return &pb.ShowWebhookResponse{Type: dotted(event.Type.Name), Event: v.Visible(event, entity.Everything).Wire()}
 }
 
 // dotted returns the name of an event in the format of Standard Webhooks: MessageSent is

@@ -835,7 +835,10 @@ export interface SetIdleRequest {
 
 export type SetIdleResponse = Record<string, never>;
 
-/** AccountErased is the last event of a user. The server signs out all of their devices. */
+/**
+ * AccountErased is the last event of a user, whether they or the operator have deleted the account, or it
+ * was not used for too long. The server signs out all of their devices.
+ */
 export type AccountErased = Record<string, never>;
 
 /**

@@ -23,8 +23,8 @@ export function Webhooks() {
           {configured && <Facts all={{ Endpoint: host, 'Last answer': attempts?.[0] ? <Answer to={attempts[0]} /> : '–', 'Failures in a row': number(failures), Waiting: count(waiting, 'conversation') }} />}
           <Card title={configured ? 'Latest attempts' : undefined}>
             <Table of="Attempts" rows={attempts ?? []} none={['hook', configured ? 'Nothing was sent since the server started.' : `There is no webhook. Set url and secret in [tenants.${tenant.value}.webhook], and send the server SIGHUP.`]} columns={[
-              ['When', (a) => instant(a.at)], ['Event', (a) => a.type], ['Conversation', (a) => <TalkLink id={a.conversation_id} />], ['Seq', (a) => a.seq, 'num'], ['Answer', (a) => <Answer to={a} />, 'long'],
-              ['Took', (a) => lasting(a.took_ms), 'num'], ['', (a) => <button class="button little" onClick={() => again(a)}>Send again</button>, 'num'],
+              ['When', (a) => instant(a.at)], ['Event', (a) => a.type], ['Conversation', (a) => a.conversation_id ? <TalkLink id={a.conversation_id} /> : '–'], ['Seq', (a) => a.seq, 'num'], ['Answer', (a) => <Answer to={a} />, 'long'],
+              ['Took', (a) => lasting(a.took_ms), 'num'], ['', (a) => a.conversation_id > 0 && <button class="button little" onClick={() => again(a)}>Send again</button>, 'num'],
             ]} />
           </Card>
         </>
