@@ -57,6 +57,8 @@ func (r *Registry) Lives(p *Policy) uint64 {
 	return h.Sum64()
 }
 
+func (l *limited) name() string { return string(l.rows.Descriptor().Name()) }
+
 // ends returns when a row is deleted, or zero if it stays.
 func (l *limited) ends(p *Policy, key Key, row proto.Message) time.Time {
 	keep := time.Duration(0)
@@ -116,6 +118,7 @@ func (tx *Tx) sweepLimited() (next time.Time) {
 				return l.at != nil // The keys are in the order of their hours.
 			}
 			tx.put(l.number, key, &slot{})
+			tx.count(l.name())
 			return len(tx.order) < maxSwept
 		})
 		if len(tx.order) >= maxSwept {

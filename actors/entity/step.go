@@ -48,6 +48,7 @@ type Outcome struct {
 	Signals []*Event
 	Tells   []*Tell
 	Wake    int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
+	Swept   []Swept
 
 	Asks   []*Question // the Step needs these answers, and has had no effect
 	Repeat bool        // this is the first result of a retried request

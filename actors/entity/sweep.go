@@ -21,6 +21,35 @@ const maxSweptMessages = 200
 // swept together.
 const sweepRound = time.Hour
 
+// The classes of data that a sweep counts, besides the tables that it counts by their names.
+const (
+	SweptMessages = "messages"
+	SweptChanges  = "changes"
+)
+
+// A Swept says how many things of a class a sweep has deleted.
+type Swept struct {
+	Class string
+	Count int
+}
+
+// SweptClasses returns all classes of Swept.
+func (r *Registry) SweptClasses() []string {
+	all := []string{SweptMessages, SweptChanges}
+	for _, l := range r.limited {
+		all = append(all, l.name())
+	}
+	return all
+}
+
+// count counts one thing that a sweep deletes.
+func (tx *Tx) count(class string) {
+	if n := len(tx.swept); n == 0 || tx.swept[n-1].Class != class {
+		tx.swept = append(tx.swept, Swept{Class: class})
+	}
+	tx.swept[len(tx.swept)-1].Count++
+}
+
 // sweepName is the key of the sweep's timer. It has no method.
 var sweepName pb.TimerKey
 
@@ -103,7 +132,7 @@ func (m *Memory) sweep(r *Registry, turn Turn, changes ...*change) Outcome {
 		tx.setTimer(sweepName, &pb.Timer{At: at})
 		m.sweepAt = at
 	}
-	return Outcome{Wake: tx.wake, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Writes: m.keep(tx, extra)}
+	return Outcome{Wake: tx.wake, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.keep(tx, extra)}
 }
 
 // earlier returns the earlier of two times. The zero time is never.
@@ -129,6 +158,9 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 		if at := tx.happened(seq, h.at); change && at > until {
 			next = time.UnixMilli(at).Add(RecoveryWindow.Of(tx.policy))
 			return false
+		}
+		if change {
+			tx.count(SweptChanges)
 		}
 		switch {
 		case change && run == 0:
@@ -175,6 +207,7 @@ func (tx *Tx) sweepMessages() (next time.Time) {
 				return false
 			}
 			last = seq
+			tx.count(SweptMessages)
 		}
 		reached = seq + 1
 		return true

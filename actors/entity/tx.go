@@ -35,10 +35,11 @@ type Tx struct {
 	wake     int64       // the earliest time of a timer that this Step has set, in Unix milliseconds; 0: none
 	gone     []seqs      // events that this Step has rewritten or deleted
 	saved    []requested // the answers to requests that these events had
-	err      *Error      // of the first After hook that refused
-	told     bool        // the command is a tell
-	emptied  bool        // this Step has deleted all rows of the entity
-	answers  Answers     // to the questions of earlier runs of this Step
+	swept    []Swept
+	err      *Error  // of the first After hook that refused
+	told     bool    // the command is a tell
+	emptied  bool    // this Step has deleted all rows of the entity
+	answers  Answers // to the questions of earlier runs of this Step
 
 	// The first elements of events, logged and derived: most Steps emit one event. This saves
 	// three allocations.

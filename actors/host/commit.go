@@ -150,6 +150,9 @@ func (c *Core) Release(g *Group) {
 			c.publish(e)
 		}
 		c.timers.released(it)
+		for _, s := range it.out.Swept {
+			c.metrics.swept.WithLabelValues(s.Class).Add(float64(s.Count))
+		}
 		if it.after != nil {
 			it.after()
 		}

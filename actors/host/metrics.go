@@ -14,6 +14,7 @@ type metrics struct {
 	parked     prometheus.Counter
 	unreadable prometheus.Counter
 	skipped    prometheus.Counter
+	swept      *prometheus.CounterVec
 }
 
 func newMetrics() *metrics {
@@ -37,6 +38,9 @@ func newMetrics() *metrics {
 		unreadable: counter("unreadable_total", "Reads that failed because of a damaged row or a bug."),
 		skipped:    counter("journal_skipped_total", "Commits that a follower has skipped, because the journal was damaged there for three days."),
 		parked:     counter("dead_letters_total", "Tells and timers that became dead letters."),
+		swept: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kith_retention_deleted_total", Help: "What was deleted because the policy keeps it no longer: messages, changes, dead_letters, or rows of a table.",
+		}, []string{"class"}),
 	}
 }
 
@@ -48,6 +52,12 @@ func (c *Core) Register(r prometheus.Registerer) {
 			Name: "kith_host_follower_behind", Help: "Commits by which a follower is behind the journal.", ConstLabels: prometheus.Labels{"follower": f.Name},
 		}, f.behind))
 	}
+	for _, class := range append(c.Registry.SweptClasses(), sweptLetters) {
+		m.swept.WithLabelValues(class) // So that the first deletion is an increase.
+	}
+	r.MustRegister(m.swept, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "kith_retention_late_seconds", Help: "For how long the oldest timer has been due, or a new policy has not been applied to all old data.",
+	}, func() float64 { return c.lateness().Seconds() }))
 	r.MustRegister(m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_unreleased", Help: "Calls accepted and not yet released."},
 			func() float64 { return float64(c.unreleased.Load()) }),

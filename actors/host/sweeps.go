@@ -19,7 +19,8 @@ type sweeps struct {
 	tenants []entity.Tenant // whose entities are still to be swept
 	shard   uint16          // the place in the first of them
 	place   []byte
-	running atomic.Int64 // entities that are being swept
+	running atomic.Int64                  // entities that are being swept
+	since   atomic.Pointer[time.Duration] // when the first of the tenants was begun, by Clock.Elapsed; nil: there are none
 
 	letters time.Duration // when dead letters were last looked at, by Clock.Elapsed
 }
@@ -32,6 +33,8 @@ const (
 	// once.
 	lettersEvery = time.Hour
 	maxLetters   = 1000
+	// sweptLetters is their class in the metrics.
+	sweptLetters = "dead_letters"
 )
 
 // start finds the tenants whose policies have changed since their entities were last swept. Until the
@@ -52,7 +55,23 @@ func (s *sweeps) start(view entity.Reader) error {
 	if len(writes) == 0 {
 		return nil
 	}
+	now := c.Clock.Elapsed()
+	s.since.Store(&now)
 	return c.Storage.Commit(writes)
+}
+
+// lateness returns for how long data may have outlived its time because the server is behind. All
+// timers count, because accounts and messages that delete themselves have timers of their own.
+func (c *Core) lateness() (late time.Duration) {
+	if since := c.sweeps.since.Load(); since != nil {
+		late = c.Clock.Elapsed() - *since
+	}
+	for shard := range c.timers.oldest {
+		if at := c.timers.oldest[shard].Load(); at != 0 {
+			late = max(late, c.Now().Sub(time.UnixMilli(at)))
+		}
+	}
+	return late
 }
 
 func (s *sweeps) tick() {
@@ -62,6 +81,9 @@ func (s *sweeps) tick() {
 			s.core.Log.Error("the entities of a tenant cannot be read; old data may stay until they are used", "error", err)
 			s.tenants, s.shard, s.place = s.tenants[1:], 0, nil
 		}
+	}
+	if len(s.tenants) == 0 {
+		s.since.Store(nil)
 	}
 	if now := s.core.Clock.Elapsed(); now-s.letters >= lettersEvery {
 		s.letters = now
@@ -121,7 +143,7 @@ func (s *sweeps) dropLetters() error {
 			return fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
 		if len(writes) > 0 {
-			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: writes}})
+			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: writes, Swept: []entity.Swept{{Class: sweptLetters, Count: len(writes)}}}})
 		}
 	}
 	return nil

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
 )
@@ -80,5 +82,38 @@ func TestATimeThatIsChangedBackDuringTheSweepAppliesAgain(t *testing.T) {
 	}
 	if late != 0 {
 		t.Errorf("%d logs have changes of 40 days, want none", late)
+	}
+}
+
+func TestMetricsSayWhatWasSweptAndHowLateThatIs(t *testing.T) {
+	n := newNode(t)
+	n.keepChanges(aDay)
+	n.tick()
+	n.tick()
+	n.numbers(1, Note(1), Note(1), Note(1), Say("x"))
+	n.pass(aDay + 3*time.Hour)
+	n.Tick() // The sweep begins, and is held up.
+	if late := n.lateness(); late < 2*time.Hour || late > 3*time.Hour {
+		t.Errorf("it is %v late, want two to three hours", late)
+	}
+	n.settle()
+	n.tick()
+	var changes dto.Metric
+	if err := n.metrics.swept.WithLabelValues(entity.SweptChanges).Write(&changes); err != nil {
+		t.Fatal(err)
+	}
+	if late, swept := n.lateness(), changes.Counter.GetValue(); late != 0 || swept != 3 {
+		t.Errorf("it is %v late and has deleted %v changes, want 0 and 3", late, swept)
+	}
+
+	n.keepChanges(2 * aDay)
+	if n.pass(2 * time.Hour); n.lateness() != 2*time.Hour {
+		t.Errorf("after a change of the policy it is %v late, want 2h", n.lateness())
+	}
+	for range 3 {
+		n.tick()
+	}
+	if late := n.lateness(); late != 0 {
+		t.Errorf("after all were swept it is %v late", late)
 	}
 }

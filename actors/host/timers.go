@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"sync"
@@ -18,6 +19,9 @@ type timers struct {
 
 	// Timers that are due but have unknown methods, when the shard was last read.
 	unknown [entity.Shards]atomic.Int64
+
+	// The time of the oldest timer that was due when the shard was last read, in Unix milliseconds; 0: none was.
+	oldest [entity.Shards]atomic.Int64
 
 	recalling atomic.Bool // all timers are being run early; see recall
 	anew      atomic.Bool // recalling starts again from the first timer
@@ -76,11 +80,13 @@ func (t *timers) tick() {
 		room := t.room()
 		if room == 0 {
 			t.first = shard
+			t.oldest[shard].CompareAndSwap(0, now.UnixMilli())
 			return
 		}
 		if err := t.fire(shard, now, min(room, maxFiringShard)); err != nil {
 			c.metrics.unreadable.Inc()
 			c.Log.Error("the timers of a shard cannot be read; they are tried again", "shard", shard, "error", err)
+			t.oldest[shard].CompareAndSwap(0, now.UnixMilli())
 			t.lower(shard, now.Add(unreadableWait).UnixMilli())
 		}
 	}
@@ -152,7 +158,7 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 	t.next[shard].Store(noTimer) // Timers that are set from now on lower it again.
 	view := c.Storage.Snapshot()
 	defer c.giveBack(view)
-	posted, left, unknown := 0, false, int64(0)
+	posted, oldest, unknown := 0, int64(0), int64(0)
 	next, err := entity.DueTimers(view, shard, now, func(d entity.Due) bool {
 		if c.policies[d.Ref.Tenant] == nil {
 			return true
@@ -162,7 +168,7 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 			c.strange(d.Method())
 			return true
 		}
-		left = true // Its row stays until it is done.
+		oldest = cmp.Or(oldest, d.At) // Its row stays until it is done.
 		if posted == most {
 			t.late()
 			return false
@@ -177,7 +183,7 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 		return fmt.Errorf("read the timers of shard %d: %w", shard, err)
 	}
 	t.unknown[shard].Store(unknown)
-	if left {
+	if t.oldest[shard].Store(oldest); oldest != 0 {
 		next = now.UnixMilli()
 	}
 	if next != 0 {

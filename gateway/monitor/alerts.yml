@@ -55,6 +55,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Something could not be delivered. See kith deadletters list."}
 
+      - alert: KithRetentionLate
+        expr: kith_retention_late_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Data has outlived its time by more than an hour. After a change of the policy this passes; otherwise the log says why."}
+
       - alert: KithPurgeLate
         expr: kith_storage_purge_late_seconds > 6 * 3600
         labels: {severity: warning}
