@@ -60,10 +60,10 @@ func (r *Registry) Lives(p *Policy) uint64 {
 func (l *limited) name() string { return string(l.rows.Descriptor().Name()) }
 
 // ends returns when a row is deleted, or zero if it stays.
-func (l *limited) ends(p *Policy, key Key, row proto.Message) time.Time {
+func (l *limited) ends(tx *Tx, key Key, row proto.Message) time.Time {
 	keep := time.Duration(0)
 	if l.keep != nil {
-		keep = l.keep.Value(p).(time.Duration)
+		keep = l.keep.Value(tx.policy).(time.Duration)
 	}
 	if keep == Unlimited {
 		return time.Time{}
@@ -75,6 +75,9 @@ func (l *limited) ends(p *Policy, key Key, row proto.Message) time.Time {
 	at := row.ProtoReflect().Get(l.at).Int()
 	if at == 0 {
 		return time.Time{}
+	}
+	if l.keep != nil && at <= tx.now.UnixMilli() { // It says when the row was written.
+		at = tx.caughtUp(at)
 	}
 	return time.UnixMilli(at).Add(keep)
 }
@@ -90,7 +93,7 @@ func (tx *Tx) limitedUntil() (first time.Time) {
 		start := tableKey(refKey(nil, tx.ref), l.number)
 		for _, key := range tx.order {
 			if s := tx.local[key]; s.val != nil && inRange(key, start, after(start)) {
-				first = earlier(first, l.ends(tx.policy, Key(key[len(start):]), s.msg))
+				first = earlier(first, l.ends(tx, Key(key[len(start):]), s.msg))
 			}
 		}
 	}
@@ -112,7 +115,7 @@ func (tx *Tx) sweepLimited() (next time.Time) {
 					panic(fault{err})
 				}
 			}
-			ends := l.ends(tx.policy, Key(key[len(start):]), row)
+			ends := l.ends(tx, Key(key[len(start):]), row)
 			if ends.IsZero() || ends.After(tx.now) {
 				next = earlier(next, ends)
 				return l.at != nil // The keys are in the order of their hours.

@@ -28,6 +28,8 @@ type Moment struct {
 	Up        time.Duration // since the boot
 	Vouched   bool          // the machine's clock followed time servers
 	Recall    bool          // timers were being recalled, because a wrong clock may have set them
+	Doubted   int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
+	Lags      []*Lag
 	Followers []*Progress
 }
 
@@ -35,7 +37,7 @@ type Moment struct {
 func StampRow(stamp uint64, m Moment) Write {
 	row := pb.Stamped{
 		Stamp: stamp, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Up.Milliseconds())), Vouched: m.Vouched, Recall: m.Recall,
-		Followers: m.Followers,
+		Followers: m.Followers, Doubted: m.Doubted, Lags: m.Lags,
 	}
 	val, err := row.MarshalVT()
 	if err != nil {
@@ -56,7 +58,10 @@ func ReadStamp(rows Reader) (stamp uint64, m Moment, err error) {
 		return 0, m, err
 	}
 	up := time.Duration(row.Up) * time.Millisecond
-	return row.Stamp, Moment{At: time.UnixMilli(row.At), Boot: row.Boot, Up: up, Vouched: row.Vouched, Recall: row.Recall, Followers: row.Followers}, nil
+	return row.Stamp, Moment{
+		At: time.UnixMilli(row.At), Boot: row.Boot, Up: up, Vouched: row.Vouched, Recall: row.Recall,
+		Followers: row.Followers, Doubted: row.Doubted, Lags: row.Lags,
+	}, nil
 }
 
 // TenantRow returns the write that stores the number of a tenant, and Registry.Lives of the policy

@@ -10,6 +10,12 @@ import (
 // future. These times are not changed, because the order of events is that of their seqs.
 // But nothing should wait for them. So the first Step after the clock was corrected stores
 // up to which seq events had happened by then.
+//
+// If the time was behind, events have times that are too early, and would be deleted too soon. The
+// server remembers such times, and Steps count the age of these events from the correction.
+
+// A Lag is a time in which the server's time was behind.
+type Lag = pb.Lag
 
 var pasts = OneRow[pb.Past]() // only if there was such a clock
 
@@ -30,10 +36,23 @@ func (v *View) Happened(e *Event) time.Time { return time.UnixMilli(v.happened(e
 func (v *View) happened(seq uint64, at int64) int64 {
 	now := v.now.UnixMilli()
 	if at <= now {
-		return at
+		return min(now, v.caughtUp(at))
 	}
 	if past, ok := pasts.Get(v); ok && seq <= past.Through {
 		return min(now, past.At)
 	}
 	return now
+}
+
+// caughtUp returns how late it may really have been at a time of the server, in Unix milliseconds.
+func (v *View) caughtUp(at int64) int64 {
+	if v.tx == nil {
+		return at // A query deletes nothing.
+	}
+	for _, l := range v.tx.lags {
+		if at > l.From && at <= l.Through {
+			at += l.By
+		}
+	}
+	return at
 }

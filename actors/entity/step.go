@@ -20,6 +20,9 @@ type Turn struct {
 	// Restored is when the store was created or last restored, in Unix seconds. It is for Steps.
 	Restored int64
 
+	// Lags are the times when the server's time was behind, oldest first. They are for Steps.
+	Lags []*Lag
+
 	// Incarnation is the random number of the store, which changes when it is restored. It is
 	// for queries.
 	Incarnation uint64

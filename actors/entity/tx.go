@@ -17,6 +17,7 @@ type Tx struct {
 	head     Head
 	ahead    time.Duration    // how far Turn.Machine is after now
 	restored int64            // Turn.Restored
+	lags     []*Lag           // Turn.Lags
 	local    map[string]*slot // rows that this Step wrote
 	order    []string         // their keys, in order of first writing
 	touched  []uint32         // tables that this Step wrote
@@ -73,7 +74,7 @@ func (m *Memory) begin(r *Registry, c *Call, turn Turn) *Tx {
 	}
 	tx.rows = tx
 	tx.events, tx.logged, tx.derived = tx.firstEvent[:0], tx.firstLogged[:0], tx.firstDerived[:0]
-	tx.answers, tx.ahead, tx.restored = turn.Answers, turn.Machine.Sub(turn.Now), turn.Restored
+	tx.answers, tx.ahead, tx.restored, tx.lags = turn.Answers, turn.Machine.Sub(turn.Now), turn.Restored, turn.Lags
 	return tx
 }
 

@@ -115,7 +115,7 @@ func (b *Box) run(j *Job) bool {
 	b.memory.Durable(b.durable.Load())
 	b.read = meter{}
 	ref := b.Ref()
-	turn := entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Restored: c.Restored, Policy: c.policies[ref.Tenant]}
+	turn := entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Restored: c.Restored, Lags: c.time.known.Load().lags, Policy: c.policies[ref.Tenant]}
 	if j.aside != nil {
 		turn.Answers = j.aside.answers
 	}

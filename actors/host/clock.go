@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,11 @@ const (
 	// minSleep is the shortest sleep of the machine that is noticed, because its clocks
 	// cannot be read at the same instant.
 	minSleep = time.Second
+	// doubtFor is how long after a reboot a clock without time servers may still turn out to be behind.
+	// 1 d: a machine without a battery begins where it stopped, and finds them when it has a network.
+	doubtFor = 24 * time.Hour
+	// maxLags bounds the corrections that are remembered, because each commit stores them.
+	maxLags = 4
 )
 
 // A Witness is what the machine knows about its clock.
@@ -66,6 +72,25 @@ type known struct {
 	off     time.Duration // how far the machine's clock was ahead, if it is used
 	vouched bool          // the machine's clock followed time servers and was close
 	guessed bool          // after a reboot: the time continues from the last commit, for lack of a reliable clock
+
+	unused  bool          // the machine's clock is too far off
+	doubted int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
+	lags    []*entity.Lag // never changed, only replaced
+}
+
+// jump sets the time, which is right from now on. What has happened while it was in doubt may be as
+// much younger than it seems.
+func (n *known) jump(to time.Time) {
+	var lags []*entity.Lag
+	for _, l := range n.lags { // If an earlier jump is taken back, so is its lag.
+		if by := min(l.By, to.UnixMilli()-l.Through); by > 0 {
+			lags = append(lags, &entity.Lag{From: l.From, Through: l.Through, By: by})
+		}
+	}
+	if by := to.Sub(n.at); by > maxOff && n.doubted != 0 && n.doubted < n.at.UnixMilli() {
+		lags = append(lags, &entity.Lag{From: n.doubted, Through: n.at.UnixMilli(), By: by.Milliseconds()})
+	}
+	n.at, n.doubted, n.lags = to, 0, lags[max(0, len(lags)-maxLags):]
 }
 
 // start sets the time, from the last commit or, if the operator has confirmed it, from the
@@ -73,14 +98,19 @@ type known struct {
 func (k *timekeeper) start(clock Clock, last entity.Moment, right bool) (believed time.Duration) {
 	w := clock.Witness()
 	k.clock, k.boot = clock, w.Boot
-	now := &known{at: clock.Now().Round(0), elapsed: clock.Elapsed()}
+	machine := clock.Now().Round(0)
+	now := &known{at: last.At, elapsed: clock.Elapsed(), doubted: last.Doubted, lags: last.Lags}
 	now.slept = w.Up - now.elapsed
 	switch {
 	case right || last.At.IsZero():
+		now.jump(machine)
 	case w.Boot != 0 && w.Boot == last.Boot && w.Up >= last.Up:
 		now.at, now.vouched = last.At.Add(w.Up-last.Up), last.Vouched
-	case now.at.Before(last.At) || now.at.Sub(last.At) > maxOff:
-		now.at, now.guessed = last.At, true
+	default:
+		now.doubted = cmp.Or(now.doubted, last.At.UnixMilli())
+		if now.guessed = machine.Before(last.At) || machine.Sub(last.At) > maxOff; !now.guessed {
+			now.at = machine
+		}
 	}
 	k.known.Store(now)
 	return k.look() // If the clock follows time servers, use it before anything gets an old time.
@@ -109,7 +139,7 @@ func (k *timekeeper) look() (believed time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	w, old := k.clock.Witness(), k.known.Load()
-	now := &known{elapsed: k.clock.Elapsed(), slept: old.slept, vouched: old.vouched, guessed: old.guessed}
+	now := &known{elapsed: k.clock.Elapsed(), slept: old.slept, vouched: old.vouched, guessed: old.guessed, doubted: old.doubted, lags: old.lags}
 	now.at = old.after(now.elapsed)
 	if slept := w.Up - now.elapsed; w.Boot != 0 && slept-old.slept >= minSleep {
 		now.at, now.slept = now.at.Add(slept-old.slept), slept
@@ -118,8 +148,14 @@ func (k *timekeeper) look() (believed time.Duration) {
 	switch {
 	case off.Abs() <= maxOff:
 		now.off, now.vouched, now.guessed = off, old.vouched || w.Synced, false
+		if now.vouched || now.at.UnixMilli()-now.doubted > doubtFor.Milliseconds() {
+			now.doubted = 0
+		}
 	case w.Synced && !old.vouched && off.Abs() <= maxBelieved:
-		now.at, now.vouched, now.guessed, believed = now.at.Add(off), true, false, off
+		now.jump(now.at.Add(off))
+		now.vouched, now.guessed, believed = true, false, off
+	default:
+		now.unused, now.doubted = true, cmp.Or(now.doubted, old.at.UnixMilli())
 	}
 	k.known.Store(now)
 	return believed
@@ -130,7 +166,9 @@ func (k *timekeeper) accept() time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	old := k.known.Load()
-	now := &known{at: k.clock.Now().Round(0), elapsed: k.clock.Elapsed(), slept: old.slept}
+	now := &known{elapsed: k.clock.Elapsed(), slept: old.slept, doubted: old.doubted, lags: old.lags}
+	now.at = old.after(now.elapsed)
+	now.jump(k.clock.Now().Round(0))
 	k.known.Store(now)
 	return now.at.Sub(old.after(now.elapsed))
 }
@@ -139,7 +177,11 @@ func (k *timekeeper) accept() time.Duration {
 func (k *timekeeper) moment() entity.Moment {
 	n, elapsed := k.known.Load(), k.clock.Elapsed()
 	k.beaten.Store(int64(elapsed))
-	return entity.Moment{At: n.after(elapsed), Boot: k.boot, Up: elapsed + n.slept, Vouched: n.vouched}
+	m := entity.Moment{At: n.after(elapsed), Boot: k.boot, Up: elapsed + n.slept, Vouched: n.vouched, Lags: n.lags}
+	if n.unused { // A clock that nothing has contradicted gets the benefit of the doubt.
+		m.Doubted = n.doubted
+	}
+	return m
 }
 
 // Now returns the server's time, which everything uses.
@@ -166,8 +208,7 @@ func (c *Core) ClockOff() time.Duration { return c.time.off() }
 
 // ClockGuessed reports whether the time continues from the last commit after a reboot,
 // because no reliable clock is known yet. If the machine was off for long, new events get
-// times that are too early, and are therefore deleted too early. So a starting server
-// waits for time servers.
+// times that are too early. So a starting server waits for time servers.
 func (c *Core) ClockGuessed() bool { return c.time.known.Load().guessed }
 
 // AcceptClock sets the server's time to the machine's clock, which the operator has

@@ -184,3 +184,55 @@ func TestAQuietNodeCommitsTheTime(t *testing.T) {
 	n.start()
 	n.wantTime("after a reboot", n.wall)
 }
+
+// The machine was off for two months, and the server has worked for two hours before it learns that.
+func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
+	const off = 60 * aDay
+	for name, c := range map[string]struct {
+		knows   bool // the machine has a clock that goes on without power
+		correct func(*node)
+	}{
+		"an operator":  {true, func(n *node) { n.AcceptClock() }},
+		"a restart":    {true, func(n *node) { n.start(); n.AcceptClock() }},
+		"a flag":       {true, func(n *node) { n.config.ClockRight = true; n.start(); n.config.ClockRight = false }},
+		"time servers": {false, func(n *node) { n.wall, n.witness.Synced = n.wall.Add(off), true; n.Tick() }},
+	} {
+		n := newNode(t)
+		n.witness.Boot = 1
+		n.keepChanges(aDay)
+		n.numbers(1, Note(1), Say("before"))
+		if c.knows {
+			n.wall = n.wall.Add(off)
+		}
+		n.witness = Witness{Boot: 2}
+		n.start()
+		n.pass(2 * time.Hour)
+		n.numbers(1, Note(1), Say("meanwhile"))
+		c.correct(n)
+		n.numbers(2, Say("x")) // A commit.
+		n.start()
+		n.pass(aDay - time.Minute)
+		n.tick()
+		n.wantNumbers(name+": the log after nearly a day", n.numbers(1, Log()), 2, 3, 4)
+		n.pass(2 * time.Hour)
+		n.tick()
+		n.wantNumbers(name+": the log after a day", n.numbers(1, Log()), 2, 4)
+	}
+}
+
+func TestAMistakeThatIsTakenBackKeepsNothingLonger(t *testing.T) {
+	n := newNode(t)
+	n.keepChanges(aDay)
+	n.wall = n.wall.AddDate(5, 0, 0)
+	n.Tick()
+	n.pass(time.Minute)
+	n.numbers(1, Note(1), Say("meanwhile"))
+	n.AcceptClock()
+	n.tick()
+	n.wall = n.wall.AddDate(-5, 0, 0)
+	n.AcceptClock()
+	n.tick()
+	n.pass(aDay + time.Hour)
+	n.tick()
+	n.wantNumbers("the log", n.numbers(1, Log()), 2)
+}

@@ -846,11 +846,14 @@ type Stamped struct {
 	At    int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	// Used to continue the clock when the server restarts: `boot` identifies the start of the
 	// machine, and `up` is the time since then in milliseconds.
-	Boot          uint64      `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
-	Up            uint64      `protobuf:"varint,4,opt,name=up,proto3" json:"up,omitempty"`
-	Vouched       bool        `protobuf:"varint,5,opt,name=vouched,proto3" json:"vouched,omitempty"` // The machine's clock was synchronised with time servers.
-	Recall        bool        `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`   // Timers that were set by a wrong clock are being checked again.
-	Followers     []*Progress `protobuf:"bytes,7,rep,name=followers,proto3" json:"followers,omitempty"`
+	Boot      uint64      `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
+	Up        uint64      `protobuf:"varint,4,opt,name=up,proto3" json:"up,omitempty"`
+	Vouched   bool        `protobuf:"varint,5,opt,name=vouched,proto3" json:"vouched,omitempty"` // The machine's clock was synchronised with time servers.
+	Recall    bool        `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`   // Timers that were set by a wrong clock are being checked again.
+	Followers []*Progress `protobuf:"bytes,7,rep,name=followers,proto3" json:"followers,omitempty"`
+	// Since when the time may be behind, because the machine's clock is not used. Unix milliseconds; 0: it is used.
+	Doubted       int64  `protobuf:"varint,8,opt,name=doubted,proto3" json:"doubted,omitempty"`
+	Lags          []*Lag `protobuf:"bytes,9,rep,name=lags,proto3" json:"lags,omitempty"` // Oldest first.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -934,6 +937,82 @@ func (x *Stamped) GetFollowers() []*Progress {
 	return nil
 }
 
+func (x *Stamped) GetDoubted() int64 {
+	if x != nil {
+		return x.Doubted
+	}
+	return 0
+}
+
+func (x *Stamped) GetLags() []*Lag {
+	if x != nil {
+		return x.Lags
+	}
+	return nil
+}
+
+// A Lag says that the server's time was behind: what has a time after `from` and up to `through` may
+// have happened later by `by`. All are in milliseconds.
+type Lag struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          int64                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	By            int64                  `protobuf:"varint,3,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Lag) Reset() {
+	*x = Lag{}
+	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Lag) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Lag) ProtoMessage() {}
+
+func (x *Lag) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Lag.ProtoReflect.Descriptor instead.
+func (*Lag) Descriptor() ([]byte, []int) {
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Lag) GetFrom() int64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *Lag) GetThrough() int64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *Lag) GetBy() int64 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
 // Progress says how far a follower has come.
 type Progress struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -948,7 +1027,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1039,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1052,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{15}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Progress) GetFollower() string {
@@ -1019,7 +1098,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[16]
+	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1110,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[16]
+	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1123,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{16}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Journal) GetTenants() []uint32 {
@@ -1096,7 +1175,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[17]
+	mi := &file_actors_pb_kernel_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1187,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[17]
+	mi := &file_actors_pb_kernel_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1200,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{17}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Inspection) GetAt() int64 {
@@ -1171,7 +1250,7 @@ type Tenanted struct {
 
 func (x *Tenanted) Reset() {
 	*x = Tenanted{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[18]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1262,7 @@ func (x *Tenanted) String() string {
 func (*Tenanted) ProtoMessage() {}
 
 func (x *Tenanted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[18]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1275,7 @@ func (x *Tenanted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenanted.ProtoReflect.Descriptor instead.
 func (*Tenanted) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{18}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Tenanted) GetNumber() uint32 {
@@ -1277,7 +1356,7 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"v\n" +
 	"\x04Past\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x04R\athrough\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:D\x9a\xb5\x18@\b\r\x1a6to let go in time of what was stamped with a later one0\x03@\x01X\x01\"\xf9\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:D\x9a\xb5\x18@\b\r\x1a6to let go in time of what was stamped with a later one0\x03@\x01X\x01\"\xb5\x02\n" +
 	"\aStamped\x12\x14\n" +
 	"\x05stamp\x18\x01 \x01(\x04R\x05stamp\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
@@ -1285,7 +1364,13 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x02up\x18\x04 \x01(\x04R\x02up\x12\x18\n" +
 	"\avouched\x18\x05 \x01(\bR\avouched\x12\x16\n" +
 	"\x06recall\x18\x06 \x01(\bR\x06recall\x12/\n" +
-	"\tfollowers\x18\a \x03(\v2\x11.kith.v1.ProgressR\tfollowers:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"m\n" +
+	"\tfollowers\x18\a \x03(\v2\x11.kith.v1.ProgressR\tfollowers\x12\x18\n" +
+	"\adoubted\x18\b \x01(\x03R\adoubted\x12 \n" +
+	"\x04lags\x18\t \x03(\v2\f.kith.v1.LagR\x04lags:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"C\n" +
+	"\x03Lag\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\x03R\x02by\"m\n" +
 	"\bProgress\x12\x1a\n" +
 	"\bfollower\x18\x01 \x01(\tR\bfollower\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\x04R\x06commit\x12\x12\n" +
@@ -1320,7 +1405,7 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 	return file_actors_pb_kernel_proto_rawDescData
 }
 
-var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Event)(nil),      // 0: kith.v1.Event
 	(*Hole)(nil),       // 1: kith.v1.Hole
@@ -1337,19 +1422,21 @@ var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Floor)(nil),      // 12: kith.v1.Floor
 	(*Past)(nil),       // 13: kith.v1.Past
 	(*Stamped)(nil),    // 14: kith.v1.Stamped
-	(*Progress)(nil),   // 15: kith.v1.Progress
-	(*Journal)(nil),    // 16: kith.v1.Journal
-	(*Inspection)(nil), // 17: kith.v1.Inspection
-	(*Tenanted)(nil),   // 18: kith.v1.Tenanted
+	(*Lag)(nil),        // 15: kith.v1.Lag
+	(*Progress)(nil),   // 16: kith.v1.Progress
+	(*Journal)(nil),    // 17: kith.v1.Journal
+	(*Inspection)(nil), // 18: kith.v1.Inspection
+	(*Tenanted)(nil),   // 19: kith.v1.Tenanted
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
-	15, // 1: kith.v1.Stamped.followers:type_name -> kith.v1.Progress
-	2,  // [2:2] is the sub-list for method output_type
-	2,  // [2:2] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	16, // 1: kith.v1.Stamped.followers:type_name -> kith.v1.Progress
+	15, // 2: kith.v1.Stamped.lags:type_name -> kith.v1.Lag
+	3,  // [3:3] is the sub-list for method output_type
+	3,  // [3:3] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_kernel_proto_init() }
@@ -1364,7 +1451,7 @@ func file_actors_pb_kernel_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_kernel_proto_rawDesc), len(file_actors_pb_kernel_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -28,11 +28,13 @@ type clocks struct {
 	ahead, behind time.Duration // limits for the difference between the node's time and the real time
 	setBack       bool          // the node's time was set back at least once
 	earlier       int64         // the node's time when it last was earlier than before, in milliseconds; 0: never
+
+	lags map[[2]int64]int64 // from when through when the node says that its time was behind, and by how much
 }
 
 func newClocks() clocks {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	return clocks{now: start, real: start, boot: 1}
+	return clocks{now: start, real: start, boot: 1, lags: map[[2]int64]int64{}}
 }
 
 // Now, Elapsed and Witness implement the node's clock.

@@ -60,11 +60,18 @@ func (l *later) setBack(to, now int64) {
 	}
 }
 
-// behind reports whether a message has to wait for an earlier one that expires later, because
-// the clock was set back between them. Messages expire in order.
-func (l *later) behind(seq uint64, now int64) bool {
+// behind reports whether a message may stay longer. Messages expire in order, so it has to wait for an
+// earlier one that expires later, because the clock was set back between them. And it may be younger than
+// it seems, if the time was behind.
+func (l *later) behind(seq uint64, now int64, lags map[[2]int64]int64) bool {
 	for before, e := range l.ends {
-		if before < seq && e.at(now) > now {
+		end := e.at(now)
+		for during, by := range lags {
+			if end != 0 && during[0] < e.sent && e.sent <= during[1] {
+				end += by
+			}
+		}
+		if before <= seq && end > now {
 			return true
 		}
 	}
@@ -92,6 +99,10 @@ func (o *oracle) timed(b *host.Box, j *host.Job, turn entity.Turn, out *entity.O
 	ref := b.Ref()
 	if wrong := o.w.wrong(turn.Now); wrong != "" {
 		o.w.fail("%s on %s: %s", jobName(j), ref, wrong)
+	}
+	for _, l := range turn.Lags {
+		during := [2]int64{l.From, l.Through}
+		o.w.lags[during] = max(o.w.lags[during], l.By)
 	}
 	speaks, changed := speakers(ref, out.Writes)
 	var learn func(*talk)
@@ -270,7 +281,7 @@ func (o *oracle) overdue(now time.Time) string {
 			return fmt.Sprintf("%s: a scheduled message of %s was due, but is not in the log: %v", ref, l.author, l.what)
 		}
 		for seq, end := range t.later.ends {
-			if at := end.at(now.UnixMilli()); t.said[seq] != nil && at != 0 && at <= now.UnixMilli() && !t.later.behind(seq, now.UnixMilli()) {
+			if at := end.at(now.UnixMilli()); t.said[seq] != nil && at != 0 && at <= now.UnixMilli() && !t.later.behind(seq, now.UnixMilli(), o.w.lags) {
 				return fmt.Sprintf("%s: message %d should have expired at %d, but still exists", ref, seq, end.at(now.UnixMilli()))
 			}
 		}
