@@ -4,8 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"math/big"
-
-	"github.com/cockroachdb/pebble/v2"
+	"slices"
 
 	"kith/actors/entity"
 )
@@ -18,14 +17,32 @@ type Lost struct {
 }
 
 // Around returns a reader that skips damaged rows as if they did not exist. lost is
-// called once for each gap that a scan of the whole store finds.
+// called once for each gap that a scan of the whole store finds. One goroutine at a time may read.
 func Around(v *View, lost func(Lost)) entity.Reader {
-	return &around{v, lost}
+	return &around{view: v, lost: lost}
 }
 
 type around struct {
 	view *View
 	lost func(Lost)
+	gaps []gap // measured so far
+}
+
+// A gap leads from a key at which reading fails to the next readable row in one direction.
+type gap struct {
+	reverse    bool
+	from, next []byte // next is nil if there is none
+}
+
+// has reports whether a scan that has failed at a key is in the gap.
+func (g gap) has(key []byte, reverse bool) bool {
+	switch {
+	case reverse != g.reverse:
+		return false
+	case reverse: // A key of nil is the end of the store.
+		return (g.from == nil || key != nil && bytes.Compare(key, g.from) <= 0) && (g.next == nil || key == nil || string(key) > string(g.next)+"\x00")
+	}
+	return bytes.Compare(key, g.from) >= 0 && (g.next == nil || bytes.Compare(key, g.next) < 0)
 }
 
 // Get implements entity.Reader.
@@ -52,22 +69,35 @@ func (a *around) Scan(lower, upper []byte, reverse bool, yield func(key, val []b
 		if !errors.Is(err, errDamagedRows) {
 			return err
 		}
-		next, found, skipErr := a.skip(last, lower, upper, reverse)
+		next, skipErr := a.across(last, reverse)
 		if skipErr != nil {
 			return skipErr
 		}
 		if everything {
 			a.lost(Lost{last, next, damagedFile(err)})
 		}
-		if !found {
+		if next == nil {
 			return nil
 		}
 		if reverse {
-			upper = append(next, 0)
+			upper = append(bytes.Clone(next), 0)
 		} else {
 			lower = next
 		}
 	}
+}
+
+// across returns the next readable row after the gap at a key, or nil. It measures each gap once:
+// that takes hundreds of reads of the bad block, and at each Pebble looks for a flipped bit.
+func (a *around) across(key []byte, reverse bool) ([]byte, error) {
+	if i := slices.IndexFunc(a.gaps, func(g gap) bool { return g.has(key, reverse) }); i >= 0 {
+		return a.gaps[i].next, nil
+	}
+	next, err := a.skip(key, reverse)
+	if err == nil {
+		a.gaps = append(a.gaps, gap{reverse, bytes.Clone(key), next})
+	}
+	return next, err
 }
 
 // keyBytes is how many bytes of a key are compared when a gap is measured. The keys of
@@ -77,25 +107,25 @@ const keyBytes = 32
 // skip finds the next readable row after a damaged block, which begins at or after the
 // key from. It doubles the distance until a row is readable, then narrows it by
 // bisection.
-func (a *around) skip(from, lower, upper []byte, reverse bool) (next []byte, found bool, err error) {
+func (a *around) skip(from []byte, reverse bool) (next []byte, err error) {
 	start := new(big.Int).SetBytes(append(bytes.Clone(from[:min(len(from), keyBytes)]), make([]byte, keyBytes-min(len(from), keyBytes))...))
 	if from == nil && reverse {
 		start.Lsh(big.NewInt(1), 8*keyBytes)
 	}
 	// try looks at the given distance from the start.
-	try := func(far *big.Int) (key []byte, found, readable bool, err error) {
+	try := func(far *big.Int) (key []byte, readable bool, err error) {
 		at := new(big.Int).Add(start, far)
 		if reverse {
 			at.Sub(start, far)
 		}
 		if at.Sign() < 0 || at.BitLen() > 8*keyBytes {
-			return nil, false, true, nil // There are no keys that far away.
+			return nil, true, nil // There are no keys that far away.
 		}
-		return a.seek(at.FillBytes(make([]byte, keyBytes)), lower, upper, reverse)
+		return a.seek(at.FillBytes(make([]byte, keyBytes)), reverse)
 	}
 	far, near, readable := big.NewInt(1), new(big.Int), false
 	for {
-		if next, found, readable, err = try(far); err != nil || readable {
+		if next, readable, err = try(far); err != nil || readable {
 			break
 		}
 		near.Set(far)
@@ -107,36 +137,30 @@ func (a *around) skip(from, lower, upper []byte, reverse bool) (next []byte, fou
 			break
 		}
 		var key []byte
-		var there bool
-		if key, there, readable, err = try(middle); readable {
+		if key, readable, err = try(middle); readable {
 			far.Set(middle)
-			next, found = key, there
+			next = key
 		} else {
 			near.Set(middle)
 		}
 	}
-	return next, found, err
+	return next, err
 }
 
 // seek finds the first row at or after a key or, in reverse, the last one before it.
-func (a *around) seek(key, lower, upper []byte, reverse bool) (next []byte, found, readable bool, err error) {
-	it, err := a.view.snap.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+func (a *around) seek(key []byte, reverse bool) (next []byte, readable bool, err error) {
+	it, err := a.view.snap.NewIter(nil)
 	if err != nil {
-		return nil, false, false, err
+		return nil, false, err
 	}
-	if reverse {
-		found = it.SeekLT(key)
-	} else {
-		found = it.SeekGE(key)
-	}
-	if found {
+	if reverse && it.SeekLT(key) || !reverse && it.SeekGE(key) {
 		next = bytes.Clone(it.Key())
 	}
 	switch err = it.Close(); {
 	case isDamage(err):
-		return nil, false, false, nil
+		return nil, false, nil
 	case err != nil:
-		return nil, false, false, err
+		return nil, false, err
 	}
-	return next, found, true, nil
+	return next, true, nil
 }

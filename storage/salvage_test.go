@@ -369,3 +369,40 @@ func TestADamagedTableDoesNotBlockCompactions(t *testing.T) {
 	mustCommit(t, d, numbered(91)...)
 	mustClose(t, d)
 }
+
+// Each read of a bad block is slow, because Pebble looks for a flipped bit.
+func TestAGapIsMeasuredOnce(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "db")
+	d := mustOpen(t, onDisk(dir))
+	for i := range 300 {
+		mustCommit(t, d, numbered(i)...)
+	}
+	if err := d.db.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	mustClose(t, d)
+	damageFile(t, tables(t, dir)[0])
+	d = mustOpen(t, Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Salvage: func(string, error) {}})
+	view := d.View()
+	rows := Around(view, func(Lost) {})
+	for _, reverse := range []bool{false, true} {
+		across := func() (keys []string, reads float64) {
+			before := values(t, d)["kith_storage_corruptions_total"]
+			if err := rows.Scan([]byte("00100"), []byte("00250"), reverse, func(key, _ []byte) bool {
+				keys = append(keys, string(key))
+				return true
+			}); err != nil {
+				t.Fatal(err)
+			}
+			return keys, values(t, d)["kith_storage_corruptions_total"] - before
+		}
+		first, _ := across()
+		if again, reads := across(); reads < 1 || reads > 2 || !slices.Equal(again, first) || len(again) < 300 {
+			t.Errorf("reverse: %v; another scan reads the bad block %v times, and finds %d rows after %d", reverse, reads, len(again), len(first))
+		}
+	}
+	if err := view.Close(); err != nil {
+		t.Fatal(err)
+	}
+	mustClose(t, d)
+}
