@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -32,6 +33,10 @@ const (
 	// core while the client is quick. Each tenant can always have one.
 	maxExports = 4
 
+	// exportAgain is how long after a download its person gets another one only while half of the places
+	// are free. 1 h: so a few people who stall and begin again cannot keep all others out.
+	exportAgain = time.Hour
+
 	// leastRate and exportGrace bound the time that a download takes, in bytes per second. 16 KiB
 	// and 30 s: a slower client would keep others from downloading for hours.
 	leastRate   = 16 << 10
@@ -40,22 +45,28 @@ const (
 
 // exports are the downloads in progress: one for each person.
 type exports struct {
-	mu  sync.Mutex // guards who
-	who map[limit.User]bool
+	mu    sync.Mutex // guards the fields below
+	who   map[limit.User]bool
+	ended map[limit.User]time.Time // the downloads of the last exportAgain
 }
 
-func (e *exports) begin(who limit.User) *problem {
+func (e *exports) begin(who limit.User, now time.Time) *problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	maps.DeleteFunc(e.ended, func(_ limit.User, at time.Time) bool { return now.Sub(at) >= exportAgain })
+	most := maxExports
+	if _, again := e.ended[who]; again {
+		most /= 2
+	}
 	switch {
 	case e.who[who]:
 		return refuse(entity.Conflict, "a copy is being downloaded already; wait until that has ended")
-	case len(e.who) >= maxExports && e.has(who.Tenant):
+	case len(e.who) >= most && e.has(who.Tenant):
 		p := refuse(entity.Overloaded, "other people are downloading theirs; try again in some minutes")
 		p.retryAfter = time.Minute
 		return p
 	case e.who == nil:
-		e.who = map[limit.User]bool{}
+		e.who, e.ended = map[limit.User]bool{}, map[limit.User]time.Time{}
 	}
 	e.who[who] = true
 	return nil
@@ -71,10 +82,13 @@ func (e *exports) has(t entity.Tenant) bool {
 	return false
 }
 
-func (e *exports) end(who limit.User) {
+// end frees the place of a download that has ended at a time; zero: it was refused.
+func (e *exports) end(who limit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	delete(e.who, who)
+	if delete(e.who, who); !at.IsZero() {
+		e.ended[who] = at
+	}
 }
 
 // addExport adds the route of downloads.
@@ -92,11 +106,11 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
 	}
 	user := limit.UserOf(x.caller)
-	if p := d.exports.begin(user); p != nil {
+	if p := d.exports.begin(user, time.Now()); p != nil {
 		return p
 	}
 	if err := exporter.Permit(x.caller); err != nil {
-		d.exports.end(user)
+		d.exports.end(user, time.Time{})
 		return refusal(entity.Public(err))
 	}
 	// The device may be signed out meanwhile.
@@ -113,7 +127,7 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 	}
 	language := languageOf(string(x.ctx.Request.Header.Peek(fasthttp.HeaderAcceptLanguage)))
 	stream(x.ctx, func(to io.Writer) error {
-		defer d.exports.end(user)
+		defer func() { d.exports.end(user, time.Now()) }()
 		return exporter.Export(to, again.caller, language, allowed)
 	}, d.panicked)
 	return nil

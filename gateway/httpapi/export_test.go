@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/gateway/limit"
@@ -127,10 +128,33 @@ func TestADownloadEndsWhenTheDeviceIsSignedOut(t *testing.T) {
 
 func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
 	var e exports
+	now := time.Now()
 	for i := range uint64(maxExports) {
-		e.begin(limit.User{Tenant: 1, Number: i})
+		e.begin(limit.User{Tenant: 1, Number: i}, now)
 	}
-	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}), e.begin(limit.User{Tenant: 2, Number: 2}); first != nil || second == nil {
+	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}, now), e.begin(limit.User{Tenant: 2, Number: 2}, now); first != nil || second == nil {
 		t.Errorf("another tenant gets %v and %v, want one download", first, second)
+	}
+}
+
+// Each of them stalls until the server gives up, and begins again at once.
+func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
+	var e exports
+	now := time.Now()
+	for range 2 {
+		for i := range uint64(2 * maxExports) {
+			if who := (limit.User{Tenant: 1, Number: i}); e.begin(who, now) == nil {
+				e.end(who, now)
+			}
+		}
+	}
+	for i := range uint64(2 * maxExports) {
+		e.begin(limit.User{Tenant: 1, Number: i}, now)
+	}
+	if p := e.begin(limit.User{Tenant: 1, Number: 100}, now); p != nil {
+		t.Errorf("somebody else gets %v", p.Detail)
+	}
+	if p := e.begin(limit.User{Tenant: 1, Number: 7}, now.Add(exportAgain)); p != nil || len(e.ended) > 0 {
+		t.Errorf("later one of them gets %v, and %d are remembered", p, len(e.ended))
 	}
 }
