@@ -134,3 +134,30 @@ func TestWaitsBeginAgainAfterARestore(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyEndsInTimeAfterTheTimeWasSetBack(t *testing.T) {
+	const day = 24 * time.Hour
+	s, server := newServer(t), entity.Caller{Tenant: 1}
+	call := func(method string, req entity.Message) entity.Outcome {
+		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: entity.Keys(1), Caller: server, Req: req})
+		if err != nil || out.Err != nil {
+			t.Fatal(err, out.Err)
+		}
+		return out
+	}
+	for _, name := range []string{"limited-", "replaced"} {
+		call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: name, Hash: []byte(name), Until: s.Now().Add(day).UnixMilli()}})
+	}
+	call("Keys.Revoke", &pb.RevokeKeyRequest{Name: "replaced"})
+	call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: "replaced", Hash: []byte("for ever")}})
+	s.moveTime(-1000 * day)
+	if err := s.Recall(); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{2, 1} {
+		s.moveTime(day * 3 / 4)
+		if keys := call("Keys.List", &pb.ListKeysRequest{}).Reply.(*pb.ListKeysResponse).Keys; len(keys) != want {
+			t.Errorf("the keys are %v, want %d", keys, want)
+		}
+	}
+}

@@ -189,6 +189,23 @@ func (s *Server) Advance(by time.Duration) error {
 	return s.fire()
 }
 
+// Recall runs every timer once, as a host does after its time was set back.
+func (s *Server) Recall() (err error) {
+	var all []entity.Due
+	for shard := range uint16(entity.Shards) {
+		err = errors.Join(err, entity.TimersAfter(s.Rows(), shard, nil, func(d entity.Due) bool {
+			all = append(all, d)
+			return true
+		}))
+	}
+	for _, d := range all {
+		out, failed := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.turn()) })
+		s.tells = append(s.tells, out.Tells...)
+		err = errors.Join(err, failed, s.deliver())
+	}
+	return err
+}
+
 // Outside makes a server outside give this reply to a method from now on.
 func (s *Server) Outside(method string, reply proto.Message) { s.outside[s.reg.ByName(method)] = reply }
 

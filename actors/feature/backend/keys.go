@@ -2,6 +2,7 @@ package backend
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -49,8 +50,20 @@ func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, 
 		return nil, entity.Errorf(entity.TooLarge, "a tenant has at most %d keys; revoke one first", maxKeys)
 	}
 	key.CreatedAt = tx.Now().UnixMilli()
-	keys.Put(tx, keyOf(key.Hash), key)
+	put(tx, key)
 	return &pb.CreateKeyResponse{}, nil
+}
+
+// put stores a key. If it ends, a timer revokes it with the time that it has left. That changes nothing,
+// unless the timer runs early because the clock was ahead.
+func put(tx *entity.Tx, key *pb.ServerKey) {
+	keys.Put(tx, keyOf(key.Hash), key)
+	if key.Until == 0 {
+		tx.CancelTold(entity.Key(key.Name), &pb.RevokeKeyRequest{}) // An earlier key may have had the name.
+		return
+	}
+	until := time.UnixMilli(key.Until)
+	tx.TellAt(entity.Key(key.Name), until, &pb.RevokeKeyRequest{Name: key.Name, Seconds: uint32(max(0, until.Sub(tx.Now())/time.Second)) + 1})
 }
 
 func revokeKey(tx *entity.Tx, req *pb.RevokeKeyRequest) (*pb.RevokeKeyResponse, error) {
@@ -60,9 +73,9 @@ func revokeKey(tx *entity.Tx, req *pb.RevokeKeyRequest) (*pb.RevokeKeyResponse, 
 			continue
 		case req.Seconds == 0: // No clock brings it back.
 			keys.Delete(tx, keyOf(key.Hash))
-		case key.Until == 0 || until < key.Until:
-			key.Until = until
-			keys.Put(tx, keyOf(key.Hash), key)
+		default:
+			key.Until = min(until, cmp.Or(key.Until, until))
+			put(tx, key)
 		}
 		return &pb.RevokeKeyResponse{}, nil
 	}
