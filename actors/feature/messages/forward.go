@@ -257,6 +257,9 @@ func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageRespons
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
 		tx.Authored(req.Member, key.Seq, key.Seq, func(uint64) bool {
 			found++
+			if conversation.EraseMessages.Of(tx) {
+				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.
+			}
 			for _, made := range row.Copies {
 				pass(tx, made.ConversationId, &pb.TakeBackRequest{Seq: made.Seq, OnlyName: !conversation.EraseMessages.Of(tx)})
 			}
