@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -33,9 +34,9 @@ type erasureList struct {
 	applied atomic.Bool // the start is over: all people in the list are erased
 	written sync.Map    // the lines that this process has made durable, for erasures that ask again
 
-	mu      sync.Mutex   // guards the fields below
-	lines   []erased     // for the next write
-	waiting []chan error // for the next write
+	mu      sync.Mutex     // guards the fields below
+	lines   []erased       // for the next write
+	waiting []chan listing // for the next write
 	writing bool
 	failure error // of the last write
 }
@@ -106,7 +107,18 @@ func (l *erasureList) store() string {
 
 // update returns when each copy has these lines, and all lines of the other.
 func (l *erasureList) update(lines ...erased) error {
-	done := make(chan error, 1) // There is one result.
+	done := l.merge(lines)
+	return cmp.Or(done.unread, done.unwritten)
+}
+
+// A listing is the result of a write.
+type listing struct {
+	people            []erased // all lines
+	unread, unwritten error
+}
+
+func (l *erasureList) merge(lines []erased) listing {
+	done := make(chan listing, 1) // There is one result.
 	l.mu.Lock()
 	l.lines, l.waiting = append(l.lines, lines...), append(l.waiting, done)
 	if !l.writing {
@@ -126,24 +138,29 @@ func (l *erasureList) writeAll() {
 		if len(waiting) == 0 {
 			return
 		}
-		err := l.write(lines)
+		result := l.write(lines)
 		for _, done := range waiting {
-			done <- err
+			done <- result
 		}
 	}
 }
 
 // write reads the copies each time, because a disk may have been mounted or exchanged since.
-func (l *erasureList) write(lines []erased) error {
-	people, err := l.read()
+func (l *erasureList) write(lines []erased) listing {
+	people, err := readErased(append(listsIn(l.data), filepath.Join(l.backups, erasedFile))...)
 	if err != nil {
-		return l.report(err)
+		return listing{unread: l.report(err)}
 	}
 	starting := !l.applied.Load()
 	if starting {
 		lines = slices.DeleteFunc(lines, func(e erased) bool { return slices.ContainsFunc(people, e.repeats) })
 	}
 	people = eachOnce(append(people, lines...))
+	return listing{people: people, unwritten: l.replace(people, starting)}
+}
+
+// replace writes both copies.
+func (l *erasureList) replace(people []erased, starting bool) error {
 	text := formatErased(people)
 	if err := writeErased(filepath.Join(l.data, erasedFile), text); err != nil {
 		return l.report(err)
@@ -155,10 +172,6 @@ func (l *erasureList) write(lines []erased) error {
 		return err
 	}
 	return nil // During a recovery backups are often read-only, and the server must start.
-}
-
-func (l *erasureList) read() ([]erased, error) {
-	return readErased(append(listsIn(l.data), filepath.Join(l.backups, erasedFile))...)
 }
 
 // report shows the result of a write to the operator, and returns it.
@@ -176,13 +189,12 @@ func (l *erasureList) report(err error) error {
 // copied from an earlier state. It returns when nothing of them is left.
 func (n *node) eraseAgain() error {
 	defer n.erased.applied.Store(true)
-	people, err := n.erased.read()
-	if err != nil {
-		return err
+	list := n.erased.merge(nil)
+	if list.unread != nil { // That it cannot be written is reported, and a server starts on a full disk, too.
+		return list.unread
 	}
-	_ = n.erased.update() // It is reported, and a server starts on a full disk, too.
 	store, begun := n.erased.store(), 0
-	for _, e := range people {
+	for _, e := range list.people {
 		tenant, ok := n.host.Tenant(e.tenant)
 		if !ok || !e.of(store) {
 			continue // Nobody can see them here.
@@ -206,7 +218,7 @@ func (n *node) eraseAgain() error {
 }
 
 // settleEvery is how often a starting server looks whether all is erased, and settleFor when it complains. 5 min:
-// hundreds of people take seconds, but other work in the backup may wait for a webhook that is down.
+// hundreds of people take seconds, but the backup may have other work that was not finished.
 const (
 	settleEvery = 10 * time.Millisecond
 	settleFor   = 5 * time.Minute
@@ -216,7 +228,7 @@ const (
 func settle(settled func() bool, patience time.Duration, log *slog.Logger) {
 	for since := time.Now(); !settled(); time.Sleep(settleEvery) {
 		if time.Since(since) >= patience {
-			log.Error("the server does not start until the work in the backup has ended; if a webhook checks messages, see that it answers")
+			log.Error("the server does not start until the work in the backup has ended; earlier lines of the log may say what fails")
 			since = time.Now()
 		}
 	}

@@ -144,7 +144,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
-	defer n.outbound.Defer()() // Events that wait may be of people who are erased again.
+	deliver := n.outbound.Defer() // Events that wait may be of people who are erased again.
 	err = n.wire(registry, hub)
 	if err == nil {
 		err = n.eraseAgain()
@@ -153,6 +153,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		n.outbound.Stop(context.Background())
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
+	deliver()
 	return n, nil
 }
 
