@@ -2,6 +2,7 @@ package feature_test
 
 import (
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/feature"
@@ -21,5 +22,15 @@ func TestAYear(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
+	}
+}
+
+// The host sweeps all entities of a tenant when this number changes. accounts/changed.txt shows what the sweep does.
+func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
+	reg := newServer(t).reg
+	policy, _ := entity.Profile("dev")
+	before := reg.Lives(&policy)
+	if entity.PolicyKeyOf("account_idle_kept").Set(&policy, 1000*time.Hour); reg.Lives(&policy) == before {
+		t.Error("people who never connect again would keep their accounts")
 	}
 }

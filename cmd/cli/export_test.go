@@ -3,6 +3,8 @@ package cli
 import (
 	"archive/zip"
 	"bytes"
+	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -10,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"kith/actors/entity"
 )
 
 // download returns what GET /v1/export answers a user.
@@ -112,5 +116,38 @@ func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
 	all, err := s.host.Inspections(10)
 	if must(t, err); len(all) != 3 || all[0].Operator == "" || all[0].About == "" {
 		t.Errorf("recorded: %v, want all three, with the operator and the person", all)
+	}
+}
+
+// Nobody gets a file that looks whole: neither the person nor the operator.
+func TestAnErasureEndsDownloads(t *testing.T) {
+	for name, export := range map[string]func(*served, io.Writer, entity.Caller) error{
+		"the person": func(s *served, to io.Writer, who entity.Caller) error {
+			return exporter{s.node}.Export(to, who, "en", func() error { return nil })
+		},
+		"the operator": func(s *served, to io.Writer, who entity.Caller) error { return operator{s.node}.Export(to, who, "en") },
+	} {
+		s := serve(t, t.TempDir())
+		for i := range 30 { // So many that the file begins before the last one is read.
+			var group struct {
+				ID json.Number `json:"conversation_id"`
+			}
+			s.do(t, "ann", "Groups.Create", fmt.Sprintf(`{"request_id":"g%d","name":"team"}`, i), &group)
+			s.say(t, "ann", group.ID, "hello")
+		}
+		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+		who, err := operator{s.node}.person("demo", "ann")
+		must(t, err)
+		r, w := io.Pipe()
+		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.
+		_, err = r.Read(make([]byte, 1))
+		must(t, err)
+		must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+		if _, err := io.ReadAll(r); err == nil {
+			t.Errorf("%s gets a copy that looks whole", name)
+		}
+		if status, body := s.download(t, "ann"); status != http.StatusUnauthorized {
+			t.Errorf("a download after the erasure: %d %s, want 401", status, body)
+		}
 	}
 }
