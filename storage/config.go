@@ -77,8 +77,9 @@ type Config struct {
 	// nothing.
 	Fatal func(error)
 
-	secret [secretBytes]byte     // of a new store; if zero, it is read from Random
-	tune   func(*pebble.Options) // nil except in benchmarks, which try other options
+	without []string              // names of tables that are read as if they were empty
+	secret  [secretBytes]byte     // of a new store; if zero, it is read from Random
+	tune    func(*pebble.Options) // nil except in benchmarks, which try other options
 }
 
 // DefaultMaxOpenFiles is exported for callers that calculate how many file descriptors

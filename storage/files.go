@@ -42,7 +42,8 @@ type files struct {
 	reportDamage func(path string, err error) // reports a table that cannot be read
 	read         atomic.Pointer[string]       // the last file that was opened
 
-	salvage bool // read the valid part of damaged logs
+	salvage bool     // read the valid part of damaged logs
+	without []string // as in Config
 
 	mu     sync.Mutex // guards what is below; held while the identity is written
 	id     identity
@@ -81,6 +82,9 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 
 // Open opens a file for reading.
 func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	if slices.Contains(f.without, f.PathBase(name)) {
+		return emptyTable()
+	}
 	f.read.Store(&name)
 	file, err := f.FS.Open(name, opts...)
 	switch {
@@ -92,6 +96,17 @@ func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 		return wholeRecords(file, name)
 	}
 	return file, nil
+}
+
+// List also lists the tables that are read as empty, which may be missing.
+func (f *files) List(dir string) ([]string, error) {
+	names, err := f.FS.List(dir)
+	for _, name := range f.without {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names, err
 }
 
 // ReuseForWrite creates a new file and deletes the old one. Its contract allows this.

@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/cockroachdb/pebble/v2/objstorage"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"kith/actors/entity"
 )
 
@@ -22,28 +26,65 @@ const groupBytes = 4 << 20
 // that is empty or does not exist. lost is called for each gap, bad for each damaged
 // log. As after Copy, the new store has its own incarnation, and after an interruption
 // no empty store is created in its place.
-func Salvage(from, to string, lost func(Lost), bad func(file string, err error), progress func(Salvaged)) (done Salvaged, err error) {
-	quiet := slog.New(slog.DiscardHandler)
-	source, err := Open(Config{Dir: from, Salvage: bad, Logger: quiet})
+//
+// With older, each gap is filled with the rows that the store would have without its damaged tables.
+func Salvage(from, to string, older bool, lost func(Lost), bad func(file string, err error), progress func(Salvaged)) (done Salvaged, err error) {
+	cfg := Config{Dir: from, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
+	source, err := Open(cfg)
 	if err != nil {
 		return done, err
 	}
-	defer func() { err = errors.Join(err, source.Close()) }()
-	view := source.View()
-	defer func() { err = errors.Join(err, view.Close()) }()
-	err = draft(source.cfg.disk(), to, func(draft string) error {
-		made, err := Open(Config{Dir: draft, Logger: quiet, secret: source.Secret()})
+	defer func() {
+		if closed := source.Close(); !errors.Is(closed, ErrClosed) {
+			err = errors.Join(err, closed)
+		}
+	}()
+	err = draft(source.cfg.disk(), to, func(draft string) (err error) {
+		made, err := Open(Config{Dir: draft, Logger: cfg.Logger, secret: source.Secret()})
 		if err != nil {
 			return err
 		}
-		done, err = made.take(Around(view, lost), progress)
-		return errors.Join(err, made.Close())
+		defer func() { err = errors.Join(err, made.Close()) }()
+		var gaps []Lost
+		view := source.View()
+		err = made.take(Around(view, func(l Lost) { gaps = append(gaps, l); lost(l) }), Lost{}, &done, progress)
+		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
+			return err
+		}
+		cfg.Salvage, cfg.without = func(string, error) {}, source.Damaged() // The logs are reported already.
+		return made.fill(cfg, gaps, &done, progress)
 	})
 	return done, err
 }
 
-// take stores every row of a reader.
-func (d *DB) take(rows entity.Reader, progress func(Salvaged)) (done Salvaged, err error) {
+// fill stores the rows that another store has in some gaps.
+func (d *DB) fill(from Config, gaps []Lost, done *Salvaged, progress func(Salvaged)) error {
+	source, err := Open(from)
+	if err != nil {
+		return err
+	}
+	view := source.View()
+	rows := Around(view, func(Lost) {}) // Damage that the first one has hidden is in a gap, too.
+	for _, gap := range gaps {
+		if gap.After != nil { // That row is there, and an older one must not replace it.
+			gap.After = append(bytes.Clone(gap.After), 0)
+		}
+		if err == nil {
+			err = d.take(rows, gap, done, progress)
+		}
+	}
+	return errors.Join(err, view.Close(), source.Close())
+}
+
+// emptyTable returns a table without rows.
+func emptyTable() (vfs.File, error) {
+	var table objstorage.MemObj
+	err := sstable.NewWriter(&table, sstable.WriterOptions{TableFormat: sstable.TableFormatPebblev2}).Close()
+	return vfs.NewMemFile(table.Data()), err
+}
+
+// take stores the rows that a reader has between two keys, and counts them.
+func (d *DB) take(rows entity.Reader, between Lost, done *Salvaged, progress func(Salvaged)) (err error) {
 	var group []entity.Write
 	size := 0
 	commit := func() {
@@ -52,10 +93,10 @@ func (d *DB) take(rows entity.Reader, progress func(Salvaged)) (done Salvaged, e
 		done.Bytes += int64(size)
 		group, size = group[:0], 0
 		if progress != nil {
-			progress(done)
+			progress(*done)
 		}
 	}
-	scanErr := rows.Scan(nil, nil, false, func(key, val []byte) bool {
+	scanErr := rows.Scan(between.After, between.Before, false, func(key, val []byte) bool {
 		group = append(group, entity.Write{Key: bytes.Clone(key), Val: append([]byte{}, val...)})
 		if size += len(key) + len(val); size >= groupBytes {
 			commit()
@@ -66,7 +107,7 @@ func (d *DB) take(rows entity.Reader, progress func(Salvaged)) (done Salvaged, e
 		commit()
 	}
 	if err = errors.Join(err, scanErr); err != nil {
-		return done, fmt.Errorf("copy the rows: %w", err)
+		return fmt.Errorf("copy the rows: %w", err)
 	}
-	return done, nil
+	return nil
 }

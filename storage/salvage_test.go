@@ -78,7 +78,7 @@ func TestWhatIsLeftOfADamagedStoreIsSaved(t *testing.T) {
 	var lost []Lost
 	var bad []string
 	to := filepath.Join(t.TempDir(), "saved")
-	done, err := Salvage(dir, to, func(l Lost) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
+	done, err := Salvage(dir, to, false, func(l Lost) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

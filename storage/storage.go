@@ -95,7 +95,7 @@ func Open(cfg Config) (*DB, error) {
 	d.lock = dir.lock
 	d.files = &files{
 		FS: d.cfg.disk(), dir: d.cfg.Dir, fail: d.noLog, reportDamage: d.reportDamage, salvage: cfg.Salvage != nil,
-		id: dir.found, exists: !dir.fresh,
+		without: cfg.without, id: dir.found, exists: !dir.fresh,
 	}
 	d.files.read.Store(&d.cfg.Dir)
 	if d.db, err = d.openPebble(dir.fresh); err == nil {

@@ -58,6 +58,7 @@ type RestoreCmd struct {
 
 	NoVerify bool `help:"Do not check for damage first."`
 	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
+	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
 	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
@@ -72,7 +73,9 @@ func (RestoreCmd) Help() string {
 Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
 after the backup are erased again when the server starts: erased.txt beside the backup lists them. --salvage copies what
 is readable of a damaged store. It leaves out all rows that a damaged block may have changed or deleted, which can
-be most of the store if the block is new.
+be most of the store if the block is new. --older then takes these rows as the other files have them. What only the
+damaged file said is undone: revoked messages can come back, also those of somebody who was erased after the last
+purge, and rows can contradict each other. A backup is better, if you have one.
 
 A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
 and restore there, or copy them to DEST/keys. Otherwise the server creates new keys, and all tokens that it has
@@ -93,6 +96,9 @@ type restored struct {
 }
 
 func (c *RestoreCmd) run(out, terminal io.Writer) error {
+	if c.Older && !c.Salvage {
+		return usage("--older needs --salvage")
+	}
 	from, err := storeDir(c.Src)
 	if err != nil {
 		return err
@@ -171,13 +177,19 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 	result := saved{From: from, DataDir: c.Dest, Lost: []string{}}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
-	result.Salvaged, err = storage.Salvage(from, filepath.Join(c.Dest, storeFolder),
+	result.Salvaged, err = storage.Salvage(from, filepath.Join(c.Dest, storeFolder), c.Older,
 		func(l storage.Lost) { lost(lostText(l)) },
 		func(_ string, err error) { lost(err.Error()) },
 		func(so storage.Salvaged) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
 	far.clear()
 	if err == nil {
 		err = checkSalvaged(filepath.Join(c.Dest, storeFolder), result.Lost)
+	}
+	switch {
+	case errors.Is(err, entity.ErrNodeLost) && !c.Older:
+		err = fmt.Errorf("%w, or salvage into another folder with --older", err)
+	case err == nil && c.Older:
+		err = skipCommits(filepath.Join(c.Dest, storeFolder))
 	}
 	if err != nil {
 		return err
@@ -217,4 +229,20 @@ func checkSalvaged(dir string, lost []string) error {
 		err = entity.CheckNode(view)
 	}
 	return errors.Join(err, view.Close(), db.Close())
+}
+
+// skippedCommits is more than a damaged file can have: a hundred a second for a year.
+const skippedCommits = 1 << 32
+
+// skipCommits raises the number of the last commit. It may be an older one, and other rows have later ones.
+func skipCommits(dir string) error {
+	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	stamp, last, err := entity.ReadStamp(db)
+	if err == nil {
+		err = db.Commit([]entity.Write{entity.StampRow(stamp+skippedCommits, last)})
+	}
+	return errors.Join(err, db.Close())
 }

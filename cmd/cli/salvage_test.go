@@ -154,3 +154,40 @@ func TestASalvageThatSavesNothingFails(t *testing.T) {
 		t.Errorf("the salvage: %v, want a failure", err)
 	}
 }
+
+// The latest table has rows of everybody, so without it nothing is certain.
+func TestASalvageCanTakeOlderRows(t *testing.T) {
+	for name, spoil := range map[string]func(table string) error{
+		"is missing": os.Remove,
+		"is empty":   func(table string) error { return os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600) },
+	} {
+		s := serve(t, t.TempDir())
+		id := s.direct(t)
+		s.say(t, "ann", id, "old")
+		must(t, s.db.Purge(t.Context())) // Which moves everything to the last level.
+		s.say(t, "ann", id, "lost")
+		s.end(t)
+		db, err := s.config.openStore(s.log) // Which writes the log into a table.
+		must(t, err)
+		lost, _, err := entity.ReadStamp(db)
+		must(t, errors.Join(err, db.Close()))
+		tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
+		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
+
+		to := t.TempDir()
+		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
+			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
+		}
+		must(t, (&RestoreCmd{Src: s.dir, Dest: to, Salvage: true, Older: true}).run(io.Discard, io.Discard))
+		again := serve(t, to)
+		again.say(t, "ann", id, "new")
+		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
+			t.Errorf("the table %s; the conversation has %v", name, got)
+		}
+		if stamp, _, err := entity.ReadStamp(again.db); err != nil || stamp < lost+skippedCommits/2 {
+			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
+		}
+		again.end(t)
+		must(t, (&VerifyCmd{Dir: to, Most: 10}).run(io.Discard, io.Discard))
+	}
+}
