@@ -43,18 +43,13 @@ func (d *DB) Purge(ctx context.Context) error {
 		return ErrReadOnly
 	case d.Low():
 		return fmt.Errorf("storage: purge: %w", ErrFull)
+	case len(d.Damaged()) > 0: // Its flushes would pile up above the damage, until Pebble stops all writes.
+		return fmt.Errorf("storage: purge: %w", ErrDamaged)
 	}
-	var damage error // It does not keep the other tables from being purged.
 	for _, step := range []func(context.Context) error{d.outlive, d.flush, d.touchStale, d.outlive, d.compactAll, d.shed} {
-		switch err := step(ctx); {
-		case isDamage(err) && ctx.Err() == nil:
-			damage = err
-		case err != nil:
+		if err := step(ctx); err != nil {
 			return fmt.Errorf("storage: purge: %w", err)
 		}
-	}
-	if damage != nil {
-		return fmt.Errorf("storage: purge: %w: %w", ErrDamaged, damage)
 	}
 	return nil
 }
@@ -119,24 +114,16 @@ func (d *DB) touch(key []byte) error {
 }
 
 // compactAll moves all rows to the last level, piece by piece.
-func (d *DB) compactAll(ctx context.Context) (damage error) {
+func (d *DB) compactAll(ctx context.Context) error {
 	if err := d.flushed(ctx); err != nil {
 		return err
 	}
 	levels, err := d.db.SSTables()
-	if err != nil {
-		return err
-	}
 	bounds := pieces(slices.Concat(levels...), pieceBytes)
-	for i := 1; i < len(bounds); i++ {
-		switch err := d.db.Compact(ctx, bounds[i-1], bounds[i], false); {
-		case isDamage(err):
-			damage = err
-		case err != nil:
-			return err
-		}
+	for i := 1; i < len(bounds) && err == nil; i++ {
+		err = d.db.Compact(ctx, bounds[i-1], bounds[i], false)
 	}
-	return damage
+	return err
 }
 
 // pieces returns ascending keys that enclose all tables, with about so many bytes between two of them.
@@ -170,6 +157,9 @@ func (d *DB) shed(ctx context.Context) error {
 		}
 		if !slices.ContainsFunc(old, func(name string) bool { return !isTable(name) }) {
 			return false, d.outlive(ctx) // A reader has them open, or they are still being written.
+		}
+		if d.db.Metrics().Levels[0].Sublevels >= l0Compaction {
+			return false, nil // Compactions have to catch up, or more flushes would stop all writes.
 		}
 		if err := d.touch(lastKey); err != nil {
 			return false, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -201,4 +202,29 @@ func BenchmarkPurge(b *testing.B) {
 	size := d.db.Metrics().Total().TablesSize
 	b.ReportMetric(float64(size)/(1<<20), "MiB")
 	b.ReportMetric(spent.Seconds()/float64(b.N)/float64(size)*(1<<30), "cpu-s/GiB")
+}
+
+// Each attempt would add tables that cannot be compacted, until Pebble stops all writes.
+func TestADamagedStoreIsNotPurged(t *testing.T) {
+	t.Parallel()
+	cfg := onDisk(filepath.Join(t.TempDir(), "db"))
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	d := mustOpen(t, cfg)
+	for i := range 300 {
+		mustCommit(t, d, numbered(i)...)
+	}
+	compactEverything(t, d)
+	mustClose(t, d)
+	damageFile(t, tables(t, cfg.Dir)[0])
+	d = mustOpen(t, cfg)
+	defer mustClose(t, d)
+	mustCommit(t, d, numbered(0)...)
+	first := d.Purge(t.Context())
+	flushes := d.db.Metrics().Flush.Count
+	mustCommit(t, d, numbered(0)...)
+	soon, cancel := context.WithTimeout(t.Context(), 5*tick)
+	defer cancel()
+	if again := d.Purge(soon); first == nil || !errors.Is(again, ErrDamaged) || d.db.Metrics().Flush.Count != flushes {
+		t.Errorf("Purge = %v, then %v with %d flushes; want errors and none", first, again, d.db.Metrics().Flush.Count-flushes)
+	}
 }
