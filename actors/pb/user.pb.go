@@ -192,7 +192,7 @@ var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8c\x04\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x98\x04\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -210,10 +210,10 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
 	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
 	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x1f\n" +
-	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12\x1b\n" +
-	"\terased_id\x18\x0e \x01(\tR\berasedId\x12\x1d\n" +
+	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12!\n" +
+	"\terased_id\x18\x0e \x01(\tB\x04\xb0\xb5\x18\x01R\berasedId\x12#\n" +
 	"\n" +
-	"erased_seq\x18\x0f \x01(\x04R\terasedSeq:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"erased_seq\x18\x0f \x01(\x04B\x04\xb0\xb5\x18\x01R\terasedSeq:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once
