@@ -204,9 +204,12 @@ func (x *CredentialItem) GetAddedAt() int64 {
 }
 
 type UnusualSignIn struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	Entry         *SecurityEntry         `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	DeviceId string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Entry    *SecurityEntry         `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	// The device was approved or recognized when it was new. That may have been somebody who had an unlocked
+	// phone in their hand, so the owner is asked again some hours later.
+	Reminder      bool `protobuf:"varint,3,opt,name=reminder,proto3" json:"reminder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -253,6 +256,13 @@ func (x *UnusualSignIn) GetEntry() *SecurityEntry {
 		return x.Entry
 	}
 	return nil
+}
+
+func (x *UnusualSignIn) GetReminder() bool {
+	if x != nil {
+		return x.Reminder
+	}
+	return false
 }
 
 type ConfirmIdentityRequest struct {
@@ -1269,10 +1279,11 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
 	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
 	"\x05label\x18\x03 \x01(\tR\x05label\x12\x19\n" +
-	"\badded_at\x18\x04 \x01(\x03R\aaddedAt\"Z\n" +
+	"\badded_at\x18\x04 \x01(\x03R\aaddedAt\"v\n" +
 	"\rUnusualSignIn\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12,\n" +
-	"\x05entry\x18\x02 \x01(\v2\x16.kith.v1.SecurityEntryR\x05entry\"y\n" +
+	"\x05entry\x18\x02 \x01(\v2\x16.kith.v1.SecurityEntryR\x05entry\x12\x1a\n" +
+	"\breminder\x18\x03 \x01(\bR\breminder\"y\n" +
 	"\x16ConfirmIdentityRequest\x12$\n" +
 	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x129\n" +
 	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x19\n" +

@@ -1659,6 +1659,78 @@ func (*MayRenameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
+type RemindOfDeviceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemindOfDeviceRequest) Reset() {
+	*x = RemindOfDeviceRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemindOfDeviceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemindOfDeviceRequest) ProtoMessage() {}
+
+func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
+func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+}
+
+type RemindOfDeviceResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemindOfDeviceResponse) Reset() {
+	*x = RemindOfDeviceResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemindOfDeviceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemindOfDeviceResponse) ProtoMessage() {}
+
+func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
+func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+}
+
 type AskResetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *Proved                `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -1668,7 +1740,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1752,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1765,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1713,7 +1785,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1797,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1810,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -1763,7 +1835,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1847,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1860,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 type EndResetResponse struct {
@@ -1799,7 +1871,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1883,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1896,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -1838,7 +1910,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1922,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +1935,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -1891,7 +1963,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +1975,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +1988,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -1942,16 +2014,18 @@ type KnownDevice struct {
 	TrustedAt     int64                  `protobuf:"varint,4,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"` // As in ListCredentialsResponse.
 	Unusual       *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
 	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
-	ApprovedBy    string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"` // The device that has read its QR code, and needs no warning.
-	Region        *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                           // Of its last sign-in,
-	SeenAt        int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`            // which was at this time.
+	ApprovedBy    string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`  // The device that has read its QR code, and needs no warning.
+	Region        *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                            // Of its last sign-in,
+	SeenAt        int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`             // which was at this time.
+	Reminder      *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                       // Its first sign-in, until the owner has accepted it some hours later.
+	AcceptedBy    []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"` // Devices that have, but are in doubt themselves.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2037,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2050,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2042,6 +2116,20 @@ func (x *KnownDevice) GetSeenAt() int64 {
 	return 0
 }
 
+func (x *KnownDevice) GetReminder() *SecurityEntry {
+	if x != nil {
+		return x.Reminder
+	}
+	return nil
+}
+
+func (x *KnownDevice) GetAcceptedBy() []string {
+	if x != nil {
+		return x.AcceptedBy
+	}
+	return nil
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2053,7 +2141,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2153,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2166,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2109,7 +2197,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2209,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2134,7 +2222,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2296,7 +2384,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x16LoseCredentialResponse\"(\n" +
 	"\x10MayRenameRequest\x12\x14\n" +
 	"\x05drops\x18\x01 \x01(\tR\x05drops\"\x13\n" +
-	"\x11MayRenameResponse\"8\n" +
+	"\x11MayRenameResponse\"\x17\n" +
+	"\x15RemindOfDeviceRequest\"\x18\n" +
+	"\x16RemindOfDeviceResponse\"8\n" +
 	"\x0fAskResetRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\"N\n" +
 	"\x10AskResetResponse\x12\x19\n" +
@@ -2318,7 +2408,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\banswered\x18\x06 \x01(\bR\banswered:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xa1\x03\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xfc\x03\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -2330,10 +2420,15 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vapproved_by\x18\a \x01(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"approvedBy\x12'\n" +
 	"\x06region\x18\b \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x17\n" +
-	"\aseen_at\x18\t \x01(\x03R\x06seenAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
+	"\aseen_at\x18\t \x01(\x03R\x06seenAt\x122\n" +
+	"\breminder\x18\n" +
+	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
+	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
+	"acceptedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xdc\t\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xb3\n" +
+	"\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -2350,7 +2445,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x04Keep\x12\x1e.kith.v1.KeepCredentialRequest\x1a\x1f.kith.v1.KeepCredentialResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
 	"\x04Lose\x12\x1e.kith.v1.LoseCredentialRequest\x1a\x1f.kith.v1.LoseCredentialResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
-	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
+	"\x06Remind\x12\x1e.kith.v1.RemindOfDeviceRequest\x1a\x1f.kith.v1.RemindOfDeviceResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\bAskReset\x12\x18.kith.v1.AskResetRequest\x1a\x19.kith.v1.AskResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
@@ -2369,7 +2466,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2401,71 +2498,76 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*LoseCredentialResponse)(nil),  // 27: kith.v1.LoseCredentialResponse
 	(*MayRenameRequest)(nil),        // 28: kith.v1.MayRenameRequest
 	(*MayRenameResponse)(nil),       // 29: kith.v1.MayRenameResponse
-	(*AskResetRequest)(nil),         // 30: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 31: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 32: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 33: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 34: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 35: kith.v1.CredentialHolder
-	(*KnownDevice)(nil),             // 36: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 37: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 38: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 39: kith.v1.Credential
-	(Credential_Way)(0),             // 40: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 41: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 42: kith.v1.SecurityEntry
+	(*RemindOfDeviceRequest)(nil),   // 30: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 31: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 32: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 33: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 34: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 35: kith.v1.EndResetResponse
+	(*Attempts)(nil),                // 36: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 37: kith.v1.CredentialHolder
+	(*KnownDevice)(nil),             // 38: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 39: kith.v1.UsedProof
+	(*Attempts_Attempt)(nil),        // 40: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 41: kith.v1.Credential
+	(Credential_Way)(0),             // 42: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 43: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 44: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	39, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	41, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	40, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	39, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	42, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	41, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
 	1,  // 5: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 6: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
 	18, // 7: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	41, // 8: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	43, // 8: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 9: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 10: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 11: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	38, // 12: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	42, // 13: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	40, // 12: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	44, // 13: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	18, // 14: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	3,  // 15: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 16: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 17: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 18: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 19: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 20: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 21: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	17, // 22: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	20, // 23: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	22, // 24: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	24, // 25: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	26, // 26: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	28, // 27: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	30, // 28: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	32, // 29: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 30: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 31: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 32: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 33: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 34: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 35: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 36: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	19, // 37: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	21, // 38: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	23, // 39: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	25, // 40: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	27, // 41: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	29, // 42: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	31, // 43: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	33, // 44: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	30, // [30:45] is the sub-list for method output_type
-	15, // [15:30] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	44, // 15: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	3,  // 16: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 17: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 18: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 19: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 20: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 21: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 22: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	17, // 23: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	20, // 24: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	22, // 25: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	24, // 26: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	26, // 27: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	28, // 28: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	30, // 29: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	32, // 30: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	34, // 31: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	4,  // 32: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 33: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 34: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 35: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 36: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 37: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 38: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	19, // 39: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	21, // 40: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	23, // 41: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	25, // 42: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	27, // 43: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	29, // 44: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	31, // 45: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	33, // 46: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	35, // 47: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	32, // [32:48] is the sub-list for method output_type
+	16, // [16:32] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -2482,7 +2584,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -295,3 +295,16 @@ withAccounts('a new password offers to sign out the other devices', [], async ({
   await ann.press('Sign out all other devices');
   await other.sees('This device was signed out');
 });
+
+withAccounts('a device that was linked on a borrowed phone is asked about again', ['policy.new_device_reminder=5s'], async ({ device }) => {
+  const [ann, thief] = [await device(phone), await device()];
+  await ann.byCode();
+  await ann.namesHerself();
+  await thief.press('Use a QR code');
+  await ann.page.goto(await thief.scanned());
+  await ann.press('Sign it in');
+  await thief.isAnn();
+  await ann.looksAt('We ask again');
+  await ann.press('No, sign it out');
+  await thief.sees('This device was signed out');
+});

@@ -38,6 +38,8 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 		}
 		if judges(v, d) {
 			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Unusual})
+		} else if reminded(v, key, d) {
+			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Reminder, Reminder: true})
 		}
 	}
 	return resp, nil

@@ -4,7 +4,8 @@
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
 // to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
 // device may do afterwards, credentials.go changes the ways to sign in, and reset.go is the way back
-// without the second password. strangers.go takes from a thief what they have gained.
+// without the second password. reminders.go asks about each new device a second time, and strangers.go
+// takes from a thief what they have gained.
 package signin
 
 import (
@@ -32,6 +33,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 
 	entity.Command(confirm),
 	entity.Command(recognize),
+	entity.Command(remind),
 	entity.After(signedOut),
 	entity.Before(deletes),
 	entity.Before(signsOut),

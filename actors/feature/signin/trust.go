@@ -56,7 +56,7 @@ func familiar(v entity.Viewer) bool {
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
 func distrust(tx *entity.Tx) {
-	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil {
+	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
 		known.Delete(tx, thisDevice(tx))
 	} else {
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
@@ -78,7 +78,8 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	}
 	user.Log(tx, entry)
 	if len(entry.Doubts) > 0 {
-		device.Unusual = entry
+		device.Unusual, device.Reminder = entry, entry
+		remindLater(tx, device)
 	}
 	switch {
 	case req.Second != nil || way == pb.Credential_PASSKEY:
@@ -220,15 +221,21 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
 	}
 	key := pb.KnownDeviceKey{Device: req.DeviceId}
-	switch device := known.Edit(tx, key); {
-	case !judges(tx, device):
+	device := known.Edit(tx, key)
+	switch warned, again := judges(tx, device), reminded(tx, key, device); {
+	case !warned && !again:
 		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
 	case req.Stranger:
 		disown(tx, key, device.AddedAt)
 	default:
-		device.Unusual, device.TrustedAt = nil, 0
+		if warned {
+			device.Unusual, device.TrustedAt = nil, 0
+			adopt(tx, req.DeviceId)
+		}
+		if again {
+			endReminder(tx, device)
+		}
 		known.Put(tx, key, device)
-		adopt(tx, req.DeviceId)
 	}
 	tx.Emit(&pb.CredentialsChanged{})
 	return &pb.RecognizeDeviceResponse{}, nil

@@ -23,7 +23,7 @@ export function attend() {
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
   else void call('Credentials.List', {}).then(({ unusual = [], reset_at }) => { // What the device has kept may be settled.
-    const stranger = unusual.find((u) => news(u.entry!.at));
+    const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
     if (stranger) warn(stranger);
     else if (news(reset_at)) warnOfReset(reset_at!);
   }, () => {});
@@ -50,14 +50,14 @@ async function approve(link: string) {
   });
 }
 
-function warn({ device_id, entry = {} }: UnusualSignIn) {
+function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   const end = async () => {
     await call('Credentials.Recognize', { device_id, stranger: true });
     go(toSettings('security'));
     inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet]] });
   };
   inSheet({
-    title: say.wasItYou, says: `${say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
+    title: say.wasItYou, says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
     main: [say.notMe, end, 'bad'], others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
   });
 }

@@ -473,7 +473,7 @@ export interface Methods {
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
   /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
-  /** Recognize answers the warning about an unusual sign-in. */
+  /** Recognize answers the warning about an unusual sign-in, or the reminder of it. */
   'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
   /** SetReset begins or stops the wait after which the second password is removed. */
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
@@ -3780,6 +3780,11 @@ export interface CredentialItem {
 export interface UnusualSignIn {
   device_id?: string;
   entry?: SecurityEntry;
+  /**
+   * The device was approved or recognized when it was new. That may have been somebody who had an unlocked
+   * phone in their hand, so the owner is asked again some hours later.
+   */
+  reminder?: boolean;
 }
 
 export interface ConfirmIdentityRequest {

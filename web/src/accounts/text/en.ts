@@ -62,6 +62,7 @@ export const en = {
   signItIn: 'Sign it in',
   wasItYou: 'Was this you?',
   wasItYouSays: 'Somebody has signed in to your account on a new device.',
+  reminderSays: 'This device was let in to your account. We ask again, because somebody else may have had one of your devices in their hand.',
   itWasMe: 'It was me',
   notMe: 'No, sign it out',
   strangerOut: 'The device is signed out',

@@ -1,0 +1,86 @@
+package signin
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// These thieves have the owner's unlocked phone for a few minutes.
+
+func (a *app) accepts(other *app) {
+	a.do(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device})
+}
+
+func (a *app) warnedOf(other *app, want bool) {
+	a.t.Helper()
+	all := a.list().Unusual
+	if got := slices.ContainsFunc(all, func(u *pb.UnusualSignIn) bool { return u.DeviceId == other.claims().Device }); got != want {
+		a.t.Fatalf("it is warned of the device: %v, want %v; all warnings: %v", got, want, all)
+	}
+}
+
+func TestABorrowedPhoneCannotEndAWarningForGood(t *testing.T) {
+	for name, steal := range map[string]func(phone *app) (eve, owner *app){
+		"by a link": func(phone *app) (*app, *app) { return phone.links(), phone },
+		"by a code": func(phone *app) (*app, *app) { return phone.stranger(1).signIn(annMail), phone },
+		"through a device in between": func(phone *app) (*app, *app) {
+			between, eve := phone.links(), phone.app().signIn(annMail)
+			between.accepts(eve)
+			phone.signOut(between)
+			return eve, phone
+		},
+		"and makes the phone the younger one": func(phone *app) (*app, *app) {
+			eve := phone.links()
+			eve.signOut(phone)
+			return eve, eve.links()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			eve, ann := steal(w.app().signIn(annMail))
+			ann.accepts(eve)
+			ann.warnedOf(eve, false)
+			w.pass(day)
+			friend := eve.links()
+			w.pass(day)
+			eve.accepts(eve)
+			friend.accepts(eve)
+			friend.warnedOf(eve, false)
+			ann.warnedOf(eve, true)
+			ann.disowns(eve)
+			eve.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+		})
+	}
+}
+
+func TestAThiefWhoLeavesDoesNotTakeTheReminderAlong(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app().signIn(annMail), w.app().signIn(annMail)
+	ann.accepts(eve)
+	w.stranger(1).refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: eve.tokens.RefreshToken}, entity.Unauthorized)
+	w.pass(3 * time.Hour)
+	ann.warnedOf(eve, true)
+}
+
+func TestTheOwnerAnswersAReminderOnceForAllDevices(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	laptop := ann.links()
+	w.pass(3*time.Hour - time.Minute)
+	ann.warnedOf(laptop, false)
+	w.pass(time.Minute)
+	ann.warnedOf(laptop, true)
+	ann.accepts(laptop)
+	tablet := ann.links()
+	w.pass(day)
+	laptop.accepts(tablet)
+	for _, a := range []*app{ann, laptop, tablet} {
+		if left := a.list().Unusual; len(left) > 0 {
+			t.Errorf("a device is still warned of %v", left)
+		}
+	}
+}
