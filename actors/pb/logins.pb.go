@@ -966,6 +966,86 @@ func (x *LookAtLoginResponse) GetExists() bool {
 	return false
 }
 
+type CreateAccountRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         *Credential            `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateAccountRequest) Reset() {
+	*x = CreateAccountRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateAccountRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateAccountRequest) ProtoMessage() {}
+
+func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateAccountRequest.ProtoReflect.Descriptor instead.
+func (*CreateAccountRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *CreateAccountRequest) GetFirst() *Credential {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+type CreateAccountResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateAccountResponse) Reset() {
+	*x = CreateAccountResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateAccountResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateAccountResponse) ProtoMessage() {}
+
+func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateAccountResponse.ProtoReflect.Descriptor instead.
+func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+}
+
 type EnterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *Proved                `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -984,7 +1064,7 @@ type EnterRequest struct {
 
 func (x *EnterRequest) Reset() {
 	*x = EnterRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1076,7 @@ func (x *EnterRequest) String() string {
 func (*EnterRequest) ProtoMessage() {}
 
 func (x *EnterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1089,7 @@ func (x *EnterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterRequest.ProtoReflect.Descriptor instead.
 func (*EnterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EnterRequest) GetFirst() *Proved {
@@ -1094,7 +1174,7 @@ type Region struct {
 
 func (x *Region) Reset() {
 	*x = Region{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1186,7 @@ func (x *Region) String() string {
 func (*Region) ProtoMessage() {}
 
 func (x *Region) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1199,7 @@ func (x *Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Region.ProtoReflect.Descriptor instead.
 func (*Region) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Region) GetLatitude() int64 {
@@ -1155,7 +1235,7 @@ type EnterResponse struct {
 
 func (x *EnterResponse) Reset() {
 	*x = EnterResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1247,7 @@ func (x *EnterResponse) String() string {
 func (*EnterResponse) ProtoMessage() {}
 
 func (x *EnterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1260,7 @@ func (x *EnterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterResponse.ProtoReflect.Descriptor instead.
 func (*EnterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EnterResponse) GetIssuedAt() int64 {
@@ -1223,7 +1303,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1315,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1328,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1288,7 +1368,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1380,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1393,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1332,7 +1412,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1424,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1437,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *Proved {
@@ -1375,7 +1455,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1467,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1480,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 type KeepCredentialRequest struct {
@@ -1414,7 +1494,7 @@ type KeepCredentialRequest struct {
 
 func (x *KeepCredentialRequest) Reset() {
 	*x = KeepCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1506,7 @@ func (x *KeepCredentialRequest) String() string {
 func (*KeepCredentialRequest) ProtoMessage() {}
 
 func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1519,7 @@ func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialRequest.ProtoReflect.Descriptor instead.
 func (*KeepCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *KeepCredentialRequest) GetProved() *Proved {
@@ -1471,7 +1551,7 @@ type KeepCredentialResponse struct {
 
 func (x *KeepCredentialResponse) Reset() {
 	*x = KeepCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1483,7 +1563,7 @@ func (x *KeepCredentialResponse) String() string {
 func (*KeepCredentialResponse) ProtoMessage() {}
 
 func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1496,7 +1576,7 @@ func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialResponse.ProtoReflect.Descriptor instead.
 func (*KeepCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 type LoseCredentialRequest struct {
@@ -1508,7 +1588,7 @@ type LoseCredentialRequest struct {
 
 func (x *LoseCredentialRequest) Reset() {
 	*x = LoseCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1600,7 @@ func (x *LoseCredentialRequest) String() string {
 func (*LoseCredentialRequest) ProtoMessage() {}
 
 func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1613,7 @@ func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialRequest.ProtoReflect.Descriptor instead.
 func (*LoseCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LoseCredentialRequest) GetName() string {
@@ -1551,7 +1631,7 @@ type LoseCredentialResponse struct {
 
 func (x *LoseCredentialResponse) Reset() {
 	*x = LoseCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1643,7 @@ func (x *LoseCredentialResponse) String() string {
 func (*LoseCredentialResponse) ProtoMessage() {}
 
 func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1656,7 @@ func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialResponse.ProtoReflect.Descriptor instead.
 func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 type MayRenameRequest struct {
@@ -1588,7 +1668,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1600,7 +1680,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +1693,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -1631,7 +1711,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1723,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1736,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 type RemindOfDeviceRequest struct {
@@ -1667,7 +1747,7 @@ type RemindOfDeviceRequest struct {
 
 func (x *RemindOfDeviceRequest) Reset() {
 	*x = RemindOfDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1759,7 @@ func (x *RemindOfDeviceRequest) String() string {
 func (*RemindOfDeviceRequest) ProtoMessage() {}
 
 func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1772,7 @@ func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 type RemindOfDeviceResponse struct {
@@ -1703,7 +1783,7 @@ type RemindOfDeviceResponse struct {
 
 func (x *RemindOfDeviceResponse) Reset() {
 	*x = RemindOfDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1795,7 @@ func (x *RemindOfDeviceResponse) String() string {
 func (*RemindOfDeviceResponse) ProtoMessage() {}
 
 func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1808,7 @@ func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 type AskResetRequest struct {
@@ -1740,7 +1820,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1752,7 +1832,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1765,7 +1845,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1785,7 +1865,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1797,7 +1877,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +1890,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -1835,7 +1915,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1847,7 +1927,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1860,7 +1940,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 type EndResetResponse struct {
@@ -1871,7 +1951,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1883,7 +1963,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1896,7 +1976,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -1910,7 +1990,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2002,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2015,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -1963,7 +2043,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2055,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2068,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2025,7 +2105,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +2117,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2130,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2141,7 +2221,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2233,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2246,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2197,7 +2277,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2289,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2302,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2341,7 +2421,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
-	"\x06exists\x18\x04 \x01(\bR\x06exists\"\xa6\x02\n" +
+	"\x06exists\x18\x04 \x01(\bR\x06exists\"A\n" +
+	"\x14CreateAccountRequest\x12)\n" +
+	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
+	"\x15CreateAccountResponse\"\xa6\x02\n" +
 	"\fEnterRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
 	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
@@ -2427,8 +2510,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"acceptedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xb3\n" +
-	"\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\x88\v\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -2436,7 +2518,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x04Hold\x12\x18.kith.v1.HoldNameRequest\x1a\x19.kith.v1.HoldNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
 	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12P\n" +
-	"\x04Look\x12\x1b.kith.v1.LookAtLoginRequest\x1a\x1c.kith.v1.LookAtLoginResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12B\n" +
+	"\x04Look\x12\x1b.kith.v1.LookAtLoginRequest\x1a\x1c.kith.v1.LookAtLoginResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\x06Create\x12\x1d.kith.v1.CreateAccountRequest\x1a\x1e.kith.v1.CreateAccountResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +
 	"\x05Enter\x12\x15.kith.v1.EnterRequest\x1a\x16.kith.v1.EnterResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12G\n" +
 	"\x06Rotate\x12\x16.kith.v1.RotateRequest\x1a\x17.kith.v1.RotateResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
@@ -2466,7 +2550,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2485,89 +2569,94 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
 	(*LookAtLoginRequest)(nil),      // 15: kith.v1.LookAtLoginRequest
 	(*LookAtLoginResponse)(nil),     // 16: kith.v1.LookAtLoginResponse
-	(*EnterRequest)(nil),            // 17: kith.v1.EnterRequest
-	(*Region)(nil),                  // 18: kith.v1.Region
-	(*EnterResponse)(nil),           // 19: kith.v1.EnterResponse
-	(*RotateRequest)(nil),           // 20: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 21: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 22: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 23: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),   // 24: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),  // 25: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),   // 26: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),  // 27: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),        // 28: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 29: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),   // 30: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),  // 31: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),         // 32: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 33: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 34: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 35: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 36: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 37: kith.v1.CredentialHolder
-	(*KnownDevice)(nil),             // 38: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 39: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 40: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 41: kith.v1.Credential
-	(Credential_Way)(0),             // 42: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 43: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 44: kith.v1.SecurityEntry
+	(*CreateAccountRequest)(nil),    // 17: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),   // 18: kith.v1.CreateAccountResponse
+	(*EnterRequest)(nil),            // 19: kith.v1.EnterRequest
+	(*Region)(nil),                  // 20: kith.v1.Region
+	(*EnterResponse)(nil),           // 21: kith.v1.EnterResponse
+	(*RotateRequest)(nil),           // 22: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 23: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 24: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 25: kith.v1.ConfirmLoginResponse
+	(*KeepCredentialRequest)(nil),   // 26: kith.v1.KeepCredentialRequest
+	(*KeepCredentialResponse)(nil),  // 27: kith.v1.KeepCredentialResponse
+	(*LoseCredentialRequest)(nil),   // 28: kith.v1.LoseCredentialRequest
+	(*LoseCredentialResponse)(nil),  // 29: kith.v1.LoseCredentialResponse
+	(*MayRenameRequest)(nil),        // 30: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 31: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),   // 32: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 33: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 34: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 35: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 36: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 37: kith.v1.EndResetResponse
+	(*Attempts)(nil),                // 38: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 39: kith.v1.CredentialHolder
+	(*KnownDevice)(nil),             // 40: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 41: kith.v1.UsedProof
+	(*Attempts_Attempt)(nil),        // 42: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 43: kith.v1.Credential
+	(Credential_Way)(0),             // 44: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 45: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 46: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	41, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	43, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	42, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	41, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	1,  // 5: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
-	1,  // 6: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	18, // 7: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	43, // 8: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
-	1,  // 9: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
-	1,  // 10: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
-	1,  // 11: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	40, // 12: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	44, // 13: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	18, // 14: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	44, // 15: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	3,  // 16: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 17: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 18: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 19: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 20: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 21: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 22: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	17, // 23: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	20, // 24: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	22, // 25: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	24, // 26: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	26, // 27: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	28, // 28: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	30, // 29: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	32, // 30: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	34, // 31: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 32: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 33: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 34: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 35: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 36: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 37: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 38: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	19, // 39: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	21, // 40: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	23, // 41: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	25, // 42: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	27, // 43: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	29, // 44: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	31, // 45: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	33, // 46: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	35, // 47: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	32, // [32:48] is the sub-list for method output_type
-	16, // [16:32] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	44, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	43, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	43, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	1,  // 6: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
+	1,  // 7: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
+	20, // 8: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
+	45, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	1,  // 10: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
+	1,  // 11: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
+	1,  // 12: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
+	42, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	46, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	20, // 15: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	46, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	3,  // 17: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 18: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 19: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 20: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 21: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 22: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 23: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	17, // 24: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	19, // 25: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	22, // 26: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	24, // 27: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	26, // 28: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	28, // 29: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	30, // 30: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	32, // 31: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	34, // 32: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	36, // 33: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	4,  // 34: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 35: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 36: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 37: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 38: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 39: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 40: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	18, // 41: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	21, // 42: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	23, // 43: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	25, // 44: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	27, // 45: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	29, // 46: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	31, // 47: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	33, // 48: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	35, // 49: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	37, // 50: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	34, // [34:51] is the sub-list for method output_type
+	17, // [17:34] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -2584,7 +2673,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

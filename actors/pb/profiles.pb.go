@@ -419,6 +419,94 @@ func (x *FindNameResponse) GetUserId() string {
 	return ""
 }
 
+type SignUpByNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
+	Password      *Credential            `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignUpByNameRequest) Reset() {
+	*x = SignUpByNameRequest{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignUpByNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignUpByNameRequest) ProtoMessage() {}
+
+func (x *SignUpByNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignUpByNameRequest.ProtoReflect.Descriptor instead.
+func (*SignUpByNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SignUpByNameRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *SignUpByNameRequest) GetPassword() *Credential {
+	if x != nil {
+		return x.Password
+	}
+	return nil
+}
+
+type SignUpByNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SignUpByNameResponse) Reset() {
+	*x = SignUpByNameResponse{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SignUpByNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SignUpByNameResponse) ProtoMessage() {}
+
+func (x *SignUpByNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SignUpByNameResponse.ProtoReflect.Descriptor instead.
+func (*SignUpByNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
+}
+
 type NamedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
@@ -428,7 +516,7 @@ type NamedRequest struct {
 
 func (x *NamedRequest) Reset() {
 	*x = NamedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -440,7 +528,7 @@ func (x *NamedRequest) String() string {
 func (*NamedRequest) ProtoMessage() {}
 
 func (x *NamedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,7 +541,7 @@ func (x *NamedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRequest.ProtoReflect.Descriptor instead.
 func (*NamedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NamedRequest) GetUsername() string {
@@ -471,7 +559,7 @@ type NamedResponse struct {
 
 func (x *NamedResponse) Reset() {
 	*x = NamedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +571,7 @@ func (x *NamedResponse) String() string {
 func (*NamedResponse) ProtoMessage() {}
 
 func (x *NamedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +584,7 @@ func (x *NamedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedResponse.ProtoReflect.Descriptor instead.
 func (*NamedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
 }
 
 type ReplaceNameRequest struct {
@@ -508,7 +596,7 @@ type ReplaceNameRequest struct {
 
 func (x *ReplaceNameRequest) Reset() {
 	*x = ReplaceNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +608,7 @@ func (x *ReplaceNameRequest) String() string {
 func (*ReplaceNameRequest) ProtoMessage() {}
 
 func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +621,7 @@ func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReplaceNameRequest) GetUsername() string {
@@ -551,7 +639,7 @@ type ReplaceNameResponse struct {
 
 func (x *ReplaceNameResponse) Reset() {
 	*x = ReplaceNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +651,7 @@ func (x *ReplaceNameResponse) String() string {
 func (*ReplaceNameResponse) ProtoMessage() {}
 
 func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +664,7 @@ func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
 }
 
 type UnnamedRequest struct {
@@ -589,7 +677,7 @@ type UnnamedRequest struct {
 
 func (x *UnnamedRequest) Reset() {
 	*x = UnnamedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +689,7 @@ func (x *UnnamedRequest) String() string {
 func (*UnnamedRequest) ProtoMessage() {}
 
 func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +702,7 @@ func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnnamedRequest.ProtoReflect.Descriptor instead.
 func (*UnnamedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UnnamedRequest) GetUsername() string {
@@ -639,7 +727,7 @@ type UnnamedResponse struct {
 
 func (x *UnnamedResponse) Reset() {
 	*x = UnnamedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +739,7 @@ func (x *UnnamedResponse) String() string {
 func (*UnnamedResponse) ProtoMessage() {}
 
 func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +752,7 @@ func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnnamedResponse.ProtoReflect.Descriptor instead.
 func (*UnnamedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
 // ProfileChanged tells the user's other devices that the profile has changed. They get it
@@ -677,7 +765,7 @@ type ProfileChanged struct {
 
 func (x *ProfileChanged) Reset() {
 	*x = ProfileChanged{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +777,7 @@ func (x *ProfileChanged) String() string {
 func (*ProfileChanged) ProtoMessage() {}
 
 func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +790,7 @@ func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileChanged.ProtoReflect.Descriptor instead.
 func (*ProfileChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
 }
 
 // A Profile is what a user tells about themselves.
@@ -721,7 +809,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +821,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +834,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Profile) GetFirstName() string {
@@ -810,7 +898,7 @@ type NameOwner struct {
 
 func (x *NameOwner) Reset() {
 	*x = NameOwner{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -822,7 +910,7 @@ func (x *NameOwner) String() string {
 func (*NameOwner) ProtoMessage() {}
 
 func (x *NameOwner) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,7 +923,7 @@ func (x *NameOwner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameOwner.ProtoReflect.Descriptor instead.
 func (*NameOwner) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *NameOwner) GetUserId() string {
@@ -863,7 +951,7 @@ var File_actors_feature_profiles_profiles_proto protoreflect.FileDescriptor
 
 const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc0\x02\n" +
+	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xc0\x02\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -895,7 +983,11 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x0fFindNameRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\"+\n" +
 	"\x10FindNameResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"*\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"b\n" +
+	"\x13SignUpByNameRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\x12/\n" +
+	"\bpassword\x18\x02 \x01(\v2\x13.kith.v1.CredentialR\bpassword\"\x16\n" +
+	"\x14SignUpByNameResponse\"*\n" +
 	"\fNamedRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\"\x0f\n" +
 	"\rNamedResponse\"0\n" +
@@ -919,13 +1011,14 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xca\x04\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xa7\x05\n" +
 	"\bProfiles\x12S\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12X\n" +
 	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername@\x01x\x03\x12W\n" +
 	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\busername0\x01@\x01x\x03\x12R\n" +
-	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\busername@\x01\x90\x02\x01\x12B\n" +
+	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\busername@\x01\x90\x02\x01\x12[\n" +
+	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12B\n" +
 	"\x05Named\x12\x15.kith.v1.NamedRequest\x1a\x16.kith.v1.NamedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
@@ -945,7 +1038,7 @@ func file_actors_feature_profiles_profiles_proto_rawDescGZIP() []byte {
 	return file_actors_feature_profiles_profiles_proto_rawDescData
 }
 
-var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*ChangeProfileRequest)(nil),  // 0: kith.v1.ChangeProfileRequest
 	(*ChangeProfileResponse)(nil), // 1: kith.v1.ChangeProfileResponse
@@ -955,36 +1048,42 @@ var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*DropNameResponse)(nil),      // 5: kith.v1.DropNameResponse
 	(*FindNameRequest)(nil),       // 6: kith.v1.FindNameRequest
 	(*FindNameResponse)(nil),      // 7: kith.v1.FindNameResponse
-	(*NamedRequest)(nil),          // 8: kith.v1.NamedRequest
-	(*NamedResponse)(nil),         // 9: kith.v1.NamedResponse
-	(*ReplaceNameRequest)(nil),    // 10: kith.v1.ReplaceNameRequest
-	(*ReplaceNameResponse)(nil),   // 11: kith.v1.ReplaceNameResponse
-	(*UnnamedRequest)(nil),        // 12: kith.v1.UnnamedRequest
-	(*UnnamedResponse)(nil),       // 13: kith.v1.UnnamedResponse
-	(*ProfileChanged)(nil),        // 14: kith.v1.ProfileChanged
-	(*Profile)(nil),               // 15: kith.v1.Profile
-	(*NameOwner)(nil),             // 16: kith.v1.NameOwner
+	(*SignUpByNameRequest)(nil),   // 8: kith.v1.SignUpByNameRequest
+	(*SignUpByNameResponse)(nil),  // 9: kith.v1.SignUpByNameResponse
+	(*NamedRequest)(nil),          // 10: kith.v1.NamedRequest
+	(*NamedResponse)(nil),         // 11: kith.v1.NamedResponse
+	(*ReplaceNameRequest)(nil),    // 12: kith.v1.ReplaceNameRequest
+	(*ReplaceNameResponse)(nil),   // 13: kith.v1.ReplaceNameResponse
+	(*UnnamedRequest)(nil),        // 14: kith.v1.UnnamedRequest
+	(*UnnamedResponse)(nil),       // 15: kith.v1.UnnamedResponse
+	(*ProfileChanged)(nil),        // 16: kith.v1.ProfileChanged
+	(*Profile)(nil),               // 17: kith.v1.Profile
+	(*NameOwner)(nil),             // 18: kith.v1.NameOwner
+	(*Credential)(nil),            // 19: kith.v1.Credential
 }
 var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
-	2,  // 1: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
-	4,  // 2: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
-	6,  // 3: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
-	8,  // 4: kith.v1.Profiles.Named:input_type -> kith.v1.NamedRequest
-	10, // 5: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
-	12, // 6: kith.v1.Profiles.Unnamed:input_type -> kith.v1.UnnamedRequest
-	1,  // 7: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
-	3,  // 8: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
-	5,  // 9: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
-	7,  // 10: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
-	9,  // 11: kith.v1.Profiles.Named:output_type -> kith.v1.NamedResponse
-	11, // 12: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
-	13, // 13: kith.v1.Profiles.Unnamed:output_type -> kith.v1.UnnamedResponse
-	7,  // [7:14] is the sub-list for method output_type
-	0,  // [0:7] is the sub-list for method input_type
-	0,  // [0:0] is the sub-list for extension type_name
-	0,  // [0:0] is the sub-list for extension extendee
-	0,  // [0:0] is the sub-list for field type_name
+	19, // 0: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
+	0,  // 1: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
+	2,  // 2: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
+	4,  // 3: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
+	6,  // 4: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
+	8,  // 5: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
+	10, // 6: kith.v1.Profiles.Named:input_type -> kith.v1.NamedRequest
+	12, // 7: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
+	14, // 8: kith.v1.Profiles.Unnamed:input_type -> kith.v1.UnnamedRequest
+	1,  // 9: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
+	3,  // 10: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
+	5,  // 11: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
+	7,  // 12: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
+	9,  // 13: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
+	11, // 14: kith.v1.Profiles.Named:output_type -> kith.v1.NamedResponse
+	13, // 15: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
+	15, // 16: kith.v1.Profiles.Unnamed:output_type -> kith.v1.UnnamedResponse
+	9,  // [9:17] is the sub-list for method output_type
+	1,  // [1:9] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_profiles_profiles_proto_init() }
@@ -993,6 +1092,7 @@ func file_actors_feature_profiles_profiles_proto_init() {
 		return
 	}
 	file_actors_pb_options_proto_init()
+	file_actors_user_security_proto_init()
 	file_actors_feature_profiles_profiles_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1000,7 +1100,7 @@ func file_actors_feature_profiles_profiles_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_profiles_profiles_proto_rawDesc), len(file_actors_feature_profiles_profiles_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

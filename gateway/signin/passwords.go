@@ -178,8 +178,8 @@ func (v *visit) lookUpUsername(username string) (account, error) {
 	return v.look(found.GetUserId())
 }
 
-// signUpByPassword takes a username for a new user. A repeated request computes the same user id, so it
-// finds the username that the first one has taken.
+// signUpByPassword takes a username for a new user. The account follows from that by itself, so a server
+// that stops before Enter leaves no username without one. A repeated request computes the same user id.
 func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (in entry, err error) {
 	switch {
 	case !passwordSignUp.Of(v.Policy) || !user.CreateUsers.Of(v.Policy):
@@ -195,7 +195,7 @@ func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (
 		return in, cmp.Or[error](err, entity.Errorf(entity.Conflict, "this request has created an account already; use a new request_id"))
 	}
 	if in.first, err = v.newPassword(pb.Credential_PASSWORD, req.Proof.Answer); err == nil {
-		_, err = call[*pb.ClaimNameResponse](v, v.as(in.user), &pb.ClaimNameRequest{Username: username})
+		_, err = call[*pb.SignUpByNameResponse](v, v.as(in.user), &pb.SignUpByNameRequest{Username: username, Password: in.first.Credential})
 	}
 	return in, err
 }

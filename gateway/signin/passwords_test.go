@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alexedwards/argon2id"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -95,4 +97,39 @@ func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
 	next := ann.do(&pb.RefreshRequest{RequestId: "2", RefreshToken: first.RefreshToken}).(*pb.RefreshResponse).Tokens
 	ann.refused(signUp(gardener), entity.Expired)
 	ann.do(&pb.RefreshRequest{RequestId: "3", RefreshToken: next.RefreshToken})
+}
+
+func TestASignUpThatStopsHalfWayLeavesAWholeAccount(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	w.stops = "Logins.Enter"
+	w.app().refused(signUp(gardener), entity.Unknown)
+	w.stranger(1).refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
+	ann := w.app()
+	ann.finish(with(gardener))
+	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
+
+	w.stops = "Logins.Enter"
+	w.app().refused(signUp(gardener), entity.Unknown)
+	w.pass(183 * day) // Nobody comes back, so it ends like any idle account, after two weeks' notice.
+	w.pass(14 * day)
+	if !w.app().finish(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"})).Created {
+		t.Error("the account is not new")
+	}
+}
+
+func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.SetPasswordRequest{Password: password})
+	in := func(n entity.Tenant) *visit {
+		return &visit{Desk: w.Desk, ctx: t.Context(), tenant: &tenant{Tenant: Tenant{Number: n}}, device: "phone"}
+	}
+	at, err := in(1).look(ann.tokens.UserId)
+	must(t, err)
+	hash := pb.FindCredential(at.Credentials, pb.Credential_PASSWORD, "").Verifier
+	for i, tried := range []string{in(1).peppered(password), in(2).peppered(password), password} {
+		if got, err := argon2id.ComparePasswordAndHash(tried, hash); got != (i == 0) || err != nil {
+			t.Errorf("try %d matches: %v (%v), want only the first", i, got, err)
+		}
+	}
 }

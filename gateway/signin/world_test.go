@@ -48,6 +48,7 @@ type world struct {
 	mu     sync.Mutex // guards what is below
 	server *sim.Server
 	calls  []string // the methods of entities that were called
+	stops  string   // the method before which the server stops, once
 }
 
 // newWorld returns a world with the limits of a real product.
@@ -81,6 +82,11 @@ func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.calls = append(w.calls, c.Method.Name)
+	if c.Method.Name == w.stops {
+		w.stops = ""
+		done(entity.Result{Err: entity.Errorf(entity.Unknown, "the server has stopped")})
+		return
+	}
 	out, err := w.server.Call(c)
 	if err != nil || out.Panic != "" {
 		w.t.Errorf("%s: %v %s", c.Method.Name, err, out.Panic)

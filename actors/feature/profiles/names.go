@@ -35,6 +35,14 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	return &pb.ClaimNameResponse{}, nil
 }
 
+func signUp(tx *entity.Tx, req *pb.SignUpByNameRequest) (*pb.SignUpByNameResponse, error) {
+	if _, err := claim(tx, &pb.ClaimNameRequest{Username: req.Username}); err != nil {
+		return nil, err
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.CreateAccountRequest{First: req.Password})
+	return &pb.SignUpByNameResponse{}, nil
+}
+
 // heldFor is how long somebody can take back a username that they have given up. 30 min, as in Telegram.
 const heldFor = 30 * time.Minute
 

@@ -23,6 +23,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 
 	entity.Kind(pb.Kind_NAME, names),
 	entity.Command(claim),
+	entity.Command(signUp),
 	entity.Command(drop),
 	entity.Command(replace),
 	entity.Query(find),

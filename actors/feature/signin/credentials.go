@@ -189,9 +189,8 @@ func dropsName(tx *entity.Tx, req *pb.DropNameRequest) error {
 
 // mayRename protects a username that leads to a password: without it the owner cannot sign in.
 func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse, error) {
-	earlier := req.Drops != "" && !strings.EqualFold(req.Drops, user.Profiles.Edit(v).Username)
 	switch {
-	case earlier || v.Caller().Key() != "" || user.Credential(v, pb.Credential_PASSWORD) == nil:
+	case v.Caller().Key() != "" || user.Credential(v, pb.Credential_PASSWORD) == nil:
 		return &pb.MayRenameResponse{}, nil
 	case req.Drops != "" && !canSignIn(v, false):
 		return nil, errLastWay()

@@ -45,6 +45,17 @@ func numberOnly(v entity.Viewer, first *pb.Proved) bool {
 	return first.Credential.Way == pb.Credential_PHONE && !familiar(v)
 }
 
+func create(tx *entity.Tx, req *pb.CreateAccountRequest) (*pb.CreateAccountResponse, error) {
+	if account, _ := user.Accounts.Get(tx); account.GetCreatedAt() == 0 {
+		if err := user.Claim(tx, tx.Caller().User); err != nil {
+			return nil, err
+		}
+		add(tx, req.First, "")
+		user.SignUp(tx)
+	}
+	return &pb.CreateAccountResponse{}, nil
+}
+
 func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -53,14 +64,12 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 {
 		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
 	}
-	account, _ := user.Accounts.Get(tx)
-	created := req.Create && account.GetCreatedAt() == 0
-	if created {
-		if err := user.Claim(tx, tx.Caller().User); err != nil {
+	if req.Create {
+		if _, err := create(tx, &pb.CreateAccountRequest{First: req.First.Credential}); err != nil {
 			return nil, err
 		}
-		add(tx, req.First.Credential, "")
 	}
+	created := req.Create && !user.Credentials.Edit(tx).SignedIn
 	if !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
 	}

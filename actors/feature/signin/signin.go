@@ -28,6 +28,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(release),
 
 	entity.Query(look),
+	entity.Command(create),
 	entity.Command(enter),
 	entity.Command(rotate),
 
