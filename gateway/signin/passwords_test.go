@@ -133,3 +133,12 @@ func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
 		}
 	}
 }
+
+func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "free_usernames", true)
+	ann, laptop := w.app(), w.app()
+	ann.refused(signUp(&pb.Proof{Name: "13800138000", Answer: password}), entity.Invalid)
+	ann.finish(signUp(&pb.Proof{Name: "1.Ann-B", Answer: password}))
+	laptop.finish(with(&pb.Proof{Name: "1.ANN-b", Answer: password}))
+	laptop.inside(ann, true)
+}

@@ -1,6 +1,7 @@
 package profiles
 
 import (
+	"regexp"
 	"strings"
 	"time"
 
@@ -19,9 +20,20 @@ var names = entity.KindRules{
 	Audience: func(entity.Viewer) *entity.Audience { return &entity.Audience{} },
 }
 
+var freeUsernames = entity.NewSwitch("free_usernames", false, entity.Setting[bool]{
+	In: map[string]bool{"easemob": true},
+	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
+		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
+
+var (
+	freeName = regexp.MustCompile(`^[\w.-]+$`)
+	// numberName matches phone numbers, with or without their country. The shortest have seven digits.
+	numberName = regexp.MustCompile(`^\+?([_.-]*\d){7,15}[_.-]*$`)
+)
+
 // claim runs on the entity of the username.
 func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, error) {
-	if err := validateName(req.Username); err != nil {
+	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
 	}
 	me := tx.Caller().User
@@ -54,7 +66,7 @@ func lapsed(tx *entity.Tx, owner *pb.NameOwner) bool {
 
 // drop runs on the entity of the username.
 func drop(tx *entity.Tx, req *pb.DropNameRequest) (*pb.DropNameResponse, error) {
-	if err := validateName(req.Username); err != nil {
+	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
 	}
 	return &pb.DropNameResponse{}, release(tx, &pb.UnnamedRequest{Username: req.Username})
@@ -77,7 +89,7 @@ func release(tx *entity.Tx, told *pb.UnnamedRequest) error {
 
 // find answers any user: usernames are public within a tenant, except those of minors.
 func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error) {
-	if err := validateName(req.Username); err != nil {
+	if err := validateName(v, req.Username); err != nil {
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
@@ -147,7 +159,22 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-func validateName(name string) error {
+// validateName runs on the entity of the username. One that somebody has stays valid if the policy changes.
+func validateName(v entity.Viewer, name string) error {
+	owner, owned := owners.Get(v)
+	switch {
+	case owned && owner.Until == 0 && freeName.MatchString(name):
+	case !freeUsernames.Of(v):
+		return validateStrictName(name)
+	case strings.Contains(name, "@") || numberName.MatchString(name):
+		return entity.Errorf(entity.Invalid, "everybody can see a username, so it must not be a phone number or a mail address")
+	case !freeName.MatchString(name) || len(name) > maxFreeUsername:
+		return entity.Errorf(entity.Invalid, "a username has from 1 to %d letters from a to z, digits, underscores, dots and hyphens", maxFreeUsername)
+	}
+	return nil
+}
+
+func validateStrictName(name string) error {
 	for i, r := range name {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 		if !letter && (i == 0 || r != '_' && (r < '0' || r > '9')) {

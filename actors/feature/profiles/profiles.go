@@ -46,6 +46,8 @@ const (
 	// Source: Telegram.
 	minUsername = 5
 	maxUsername = 32
+	// maxFreeUsername is the longest one with free_usernames. Source: Easemob.
+	maxFreeUsername = 64
 )
 
 // markSymbols look like the marks that only the operator of the server gives (see package marks).

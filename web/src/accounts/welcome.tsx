@@ -39,7 +39,7 @@ function first(title: string, says: string): Step {
   const { mail, sms, password_sign_up } = ways.value!;
   const onward = (name: string) => {
     if ((signedIn.value = keep(name))) return undefined; // It is a sign-in link.
-    const coded = /.@/.test(name) ? mail : /^[+\d]/.test(name) && sms;
+    const coded = /.@/.test(name) ? mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && sms; // A username may begin with a digit.
     return coded ? byCode(show, name, (proof) => finish({ proof }), [back()]) : password(name);
   };
   return {
