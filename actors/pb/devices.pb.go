@@ -932,9 +932,11 @@ type Device struct {
 	ConnectedAt int64                  `protobuf:"varint,6,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
 	// Time when its latest token was issued, in Unix seconds, if this time was in the future by
 	// the server's clock. That happens when the clock of the token issuer is ahead.
-	IssuedAt      int64  `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
-	Login         *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // If it has a refresh token.
-	City          string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // Where it has signed in, if the server knows.
+	IssuedAt int64  `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
+	Login    *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // If it has a refresh token.
+	City     string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // Where it has signed in, if the server knows.
+	// It is above a limit, and takes the place of another device only when it connects and is trusted.
+	Extra         bool `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1030,6 +1032,13 @@ func (x *Device) GetCity() string {
 		return x.City
 	}
 	return ""
+}
+
+func (x *Device) GetExtra() bool {
+	if x != nil {
+		return x.Extra
+	}
+	return false
 }
 
 // A Login says which refresh token of a device is the current one. No token can be computed from it.
@@ -1271,7 +1280,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\breplaced\x18\x03 \x01(\bR\breplaced:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xd1\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xed\x02\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1281,7 +1290,9 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\fconnected_at\x18\x06 \x01(\x03R\vconnectedAt\x12\x1b\n" +
 	"\tissued_at\x18\a \x01(\x03R\bissuedAt\x12*\n" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
-	"\x04city\x18\t \x01(\tR\x04city:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"i\n" +
+	"\x04city\x18\t \x01(\tR\x04city\x12\x1a\n" +
+	"\x05extra\x18\n" +
+	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"i\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +

@@ -328,6 +328,7 @@ func (m *Device) CloneVT() *Device {
 	r.IssuedAt = m.IssuedAt
 	r.Login = m.Login.CloneVT()
 	r.City = m.City
+	r.Extra = m.Extra
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1185,6 +1186,16 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Extra {
+		i--
+		if m.Extra {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if len(m.City) > 0 {
 		i -= len(m.City)
 		copy(dAtA[i:], m.City)
@@ -1732,6 +1743,9 @@ func (m *Device) SizeVT() (n int) {
 	l = len(m.City)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Extra {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3813,6 +3827,26 @@ func (m *Device) UnmarshalVT(dAtA []byte) error {
 			}
 			m.City = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Extra", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Extra = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -18,6 +18,12 @@ var (
 
 const day = 24 * time.Hour
 
+// KnownDevices have signed in here, and not with a token of the app. The feature signin writes them.
+var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
+
+// LongestWait bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
+const LongestWait = 7 * day
+
 // This key is used by the table SecurityLog, whose rows go up to eight hours later.
 var _ = entity.NewSpan("security_log_life", 180*day, entity.Setting[time.Duration]{Least: 30 * day, Most: 1094 * day,
 	In: map[string]time.Duration{"baba": 89 * day},
@@ -40,4 +46,10 @@ func Log(tx *entity.Tx, e *pb.SecurityEntry) {
 func Credential(v entity.Viewer, way pb.Credential_Way) *pb.Credential {
 	own, _ := Credentials.Get(v)
 	return pb.FindCredential(own.GetCredentials(), way, "")
+}
+
+// Waits reports whether a device is not trusted yet, after an unusual sign-in. It may be nil.
+func Waits(v entity.Viewer, device *pb.KnownDevice) bool {
+	left := time.UnixMilli(device.GetTrustedAt()).Sub(v.Now())
+	return left > 0 && left <= LongestWait
 }

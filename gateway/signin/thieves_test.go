@@ -271,3 +271,32 @@ func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
 		t.Errorf("the phone sees %v, want both passwords and no confirmation", left)
 	}
 }
+
+func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
+	for _, limit := range []string{"max_devices", "max_devices_per_platform"} {
+		t.Run(limit, func(t *testing.T) {
+			w := newWorld(t, limit, 1, "codes_per_day", 20)
+			android := func(a *app) *app {
+				a.is.Os = "Android 16"
+				return a.signIn(annMail)
+			}
+			ann, eve := android(w.app()), android(w.stranger(1))
+			eve.list()
+			ann.disowns(eve)
+
+			next := android(w.stranger(2))
+			ann.accepts(next)
+			next.list()
+			w.pass(time.Minute)
+			ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
+
+			for i := range 5 { // Those that never connect do not add up.
+				android(w.stranger(3 + i))
+				w.pass(day)
+			}
+			if all := next.do(&pb.ListDevicesRequest{}).(*pb.ListDevicesResponse).Devices; len(all) != 3 {
+				t.Errorf("the list has %d devices, want the owner's and two more", len(all))
+			}
+		})
+	}
+}

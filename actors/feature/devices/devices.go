@@ -62,10 +62,11 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App); err != nil {
 		return nil, err
 	}
-	if err := roomOnPlatform(tx, req.Os); err != nil {
+	extra, err := makeRoom(tx, req.Os)
+	if err != nil {
 		return nil, err
 	}
-	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: note(tx, req), Required: user.Required(tx)}, nil
+	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: note(tx, req, extra), Required: user.Required(tx)}, nil
 }
 
 func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsResponse, error) {
@@ -77,11 +78,11 @@ func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsRe
 }
 
 // note stores the description of the caller's device, and reports whether the device is new.
-func note(tx *entity.Tx, req *pb.ConnectDeviceRequest) bool {
+func note(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	id := tx.Caller().Device
 	key := pb.DeviceKey{Device: id}
 	row := &pb.Device{
-		Model: req.Model, Os: req.Os, Sdk: req.Sdk, App: req.App,
+		Model: req.Model, Os: req.Os, Sdk: req.Sdk, App: req.App, Extra: extra,
 		AddedAt: tx.Now().UnixMilli(), ConnectedAt: tx.Now().Truncate(user.ConnectedEvery).UnixMilli(),
 	}
 	if req.IssuedAt > tx.Now().Unix() {
@@ -97,7 +98,6 @@ func note(tx *entity.Tx, req *pb.ConnectDeviceRequest) bool {
 		}
 		return false
 	}
-	makeRoom(tx)
 	user.Devices.Put(tx, key, row)
 	tx.Emit(&pb.DeviceAdded{DeviceId: id, Model: req.Model, Os: req.Os, App: req.App})
 	return true

@@ -21,36 +21,48 @@ var (
 		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
 )
 
-// makeRoom deletes the devices that have not connected for the longest time, so that the
-// list has room for one more. One with a refresh token cannot come back, so it is signed out.
-func makeRoom(tx *entity.Tx) {
-	for _, id := range surplus(tx, maxDevices.Of(tx), "") {
-		key := pb.DeviceKey{Device: id}
-		if d, _ := user.Devices.Get(tx, key); d.Login != nil {
+// makeRoom makes room for the caller's device, among those with its operating system and in the whole list.
+// A device that waits for trust may be a thief's. It takes nobody's place yet, and is extra if it needs one.
+func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
+	mine, listed := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
+	kind, placed := platform(cmp.Or(os, mine.GetOs())), listed && !mine.Extra
+	if most := maxPerPlatform.Of(tx); most != 0 && kind != "" && !(placed && kind == platform(mine.Os)) {
+		for _, id := range surplus(tx, most, kind) {
+			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {
+				return false, entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
+			}
+			if waits(tx, tx.Caller().Device) {
+				return true, nil
+			}
 			replace(tx, id)
-			continue
 		}
-		user.Devices.Delete(tx, key)
-		tx.Emit(&pb.DeviceForgotten{DeviceId: id})
 	}
+	if placed {
+		return false, nil
+	}
+	for _, id := range surplus(tx, maxDevices.Of(tx), "") {
+		if waits(tx, tx.Caller().Device) {
+			return true, nil
+		}
+		forget(tx, id)
+	}
+	return false, nil
 }
 
-// roomOnPlatform makes room for the caller's device among those with its operating system.
-func roomOnPlatform(tx *entity.Tx, os string) error {
-	most := maxPerPlatform.Of(tx)
-	if most == 0 || platform(os) == "" {
-		return nil
-	}
-	if mine, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device}); platform(mine.GetOs()) == platform(os) {
-		return nil
-	}
-	for _, id := range surplus(tx, most, platform(os)) {
-		if refuseNewest.Of(tx) {
-			return entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
-		}
+func waits(v entity.Viewer, id string) bool {
+	device, _ := user.KnownDevices.Get(v, pb.KnownDeviceKey{Device: id})
+	return user.Waits(v, device)
+}
+
+// forget deletes a device from the list. One with a refresh token cannot come back, so it is signed out.
+func forget(tx *entity.Tx, id string) {
+	key := pb.DeviceKey{Device: id}
+	if d, _ := user.Devices.Get(tx, key); d.Login != nil {
 		replace(tx, id)
+		return
 	}
-	return nil
+	user.Devices.Delete(tx, key)
+	tx.Emit(&pb.DeviceForgotten{DeviceId: id})
 }
 
 // platform returns an operating system without its version.
@@ -63,11 +75,12 @@ func replace(tx *entity.Tx, id string) {
 	user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Replaced: true}, pb.SecurityEntry_SIGNED_OUT)
 }
 
-// surplus returns the devices of a platform ("": of all) that have to go so that one more fits.
+// surplus returns the devices of a platform ("": of all) that have to go so that the caller's fits: those
+// that have not connected for the longest time. Extra ones have no place that they could give.
 func surplus(tx *entity.Tx, most int, of string) (ids []string) {
 	connectedAt := map[string]int64{}
 	for key, d := range user.Devices.Scan(tx, nil) {
-		if of != "" && platform(d.Os) != of {
+		if key.Device == tx.Caller().Device || d.Extra || of != "" && platform(d.Os) != of {
 			continue
 		}
 		ids = append(ids, key.Device)

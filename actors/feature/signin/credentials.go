@@ -33,7 +33,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 		resp.Credentials = append(resp.Credentials, &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt})
 	}
 	for key, d := range known.Scan(v, nil) {
-		if key == thisDevice(v) && waits(v, d) {
+		if key == thisDevice(v) && user.Waits(v, d) {
 			resp.TrustedAt = d.TrustedAt
 		}
 		if judges(v, d) {

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
 	usualNetwork, tooFar, lately := false, false, 0
 	for _, d := range known.Scan(tx, nil) {
-		if !waits(tx, d) {
+		if !user.Waits(tx, d) {
 			usualNetwork = usualNetwork || d.Network == req.Network
 			tooFar = tooFar || within(tx, d.SeenAt, journey(d.Region, req.Region))
 		}

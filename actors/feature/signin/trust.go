@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: longestWait,
+var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: user.LongestWait,
 	About: "is how long a new device cannot change how its user signs in, sign others out or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
 		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
 
@@ -23,11 +23,9 @@ const (
 	maxFormer = 16
 	// maxWaiting bounds those that are signed in and wait, so that they cannot push the others out.
 	maxWaiting = 2
-	// longestWait bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
-	longestWait = 7 * day
 )
 
-var known = entity.TableBy[pb.KnownDeviceKey]()
+var known = user.KnownDevices
 
 func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 	return pb.KnownDeviceKey{Device: v.Caller().Device}
@@ -43,15 +41,10 @@ func remember(tx *entity.Tx, device *pb.KnownDevice) {
 	}
 }
 
-// waits reports whether a device is not trusted yet.
-func waits(v entity.Viewer, device *pb.KnownDevice) bool {
-	return within(v, device.GetTrustedAt()-longestWait.Milliseconds(), longestWait)
-}
-
 // familiar reports whether the caller's device is known, and does not wait.
 func familiar(v entity.Viewer) bool {
 	device, ok := known.Get(v, thisDevice(v))
-	return ok && !waits(v, device)
+	return ok && !user.Waits(v, device)
 }
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
@@ -91,18 +84,18 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
-	if waits(tx, device) {
+	if user.Waits(tx, device) {
 		endWaiting(tx)
 	}
 	forgetFormer(tx)
 	remember(tx, device)
 }
 
-// endWaiting makes room for one more device that waits.
+// endWaiting makes room for one more device that waits. Those that have not connected since their wait count, too.
 func endWaiting(tx *entity.Tx) {
 	var waiting []string
 	for key, d := range known.Scan(tx, nil) {
-		if waits(tx, d) && key != thisDevice(tx) && user.Devices.Has(tx, pb.DeviceKey(key)) {
+		if device, in := user.Devices.Get(tx, pb.DeviceKey(key)); in && key != thisDevice(tx) && (user.Waits(tx, d) || device.Extra) {
 			waiting = append(waiting, key.Device)
 		}
 	}
@@ -138,7 +131,7 @@ func requireTrusted(v entity.Viewer) error {
 	if user.Credentials.Has(v) && !user.Devices.Has(v, pb.DeviceKey(thisDevice(v))) {
 		return user.NotSignedIn()
 	}
-	if device, _ := known.Get(v, thisDevice(v)); waits(v, device) {
+	if device, _ := known.Get(v, thisDevice(v)); user.Waits(v, device) {
 		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", time.UnixMilli(device.TrustedAt).UTC().Format("2006-01-02 15:04 UTC"))
 	}
 	return nil
@@ -186,7 +179,7 @@ func setConfirmed(tx *entity.Tx) {
 // are, so that a stranger with two devices cannot end the warning about each of them with the other.
 func judges(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := known.Get(v, thisDevice(v))
-	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !waits(v, mine) && vouched(v, mine)
+	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.Waits(v, mine) && vouched(v, mine)
 }
 
 // vouched reports whether the owner has accepted the caller's device, or has no older one on which they could.
