@@ -622,6 +622,7 @@ type NameHolderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reserved      bool                   `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	BarredUntil   int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"` // Unix milliseconds; 0: it is not barred.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -668,6 +669,13 @@ func (x *NameHolderResponse) GetReserved() bool {
 		return x.Reserved
 	}
 	return false
+}
+
+func (x *NameHolderResponse) GetBarredUntil() int64 {
+	if x != nil {
+		return x.BarredUntil
+	}
+	return 0
 }
 
 type HoldNameRequest struct {
@@ -862,6 +870,78 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
 }
 
+type BarNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BarNameRequest) Reset() {
+	*x = BarNameRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BarNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BarNameRequest) ProtoMessage() {}
+
+func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BarNameRequest.ProtoReflect.Descriptor instead.
+func (*BarNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+}
+
+type BarNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BarNameResponse) Reset() {
+	*x = BarNameResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BarNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BarNameResponse) ProtoMessage() {}
+
+func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BarNameResponse.ProtoReflect.Descriptor instead.
+func (*BarNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+}
+
 type LookAtLoginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -870,7 +950,7 @@ type LookAtLoginRequest struct {
 
 func (x *LookAtLoginRequest) Reset() {
 	*x = LookAtLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +962,7 @@ func (x *LookAtLoginRequest) String() string {
 func (*LookAtLoginRequest) ProtoMessage() {}
 
 func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +975,7 @@ func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookAtLoginRequest.ProtoReflect.Descriptor instead.
 func (*LookAtLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
 }
 
 type LookAtLoginResponse struct {
@@ -904,13 +984,14 @@ type LookAtLoginResponse struct {
 	Known         bool                   `protobuf:"varint,2,opt,name=known,proto3" json:"known,omitempty"`     // The device.
 	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
 	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
+	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LookAtLoginResponse) Reset() {
 	*x = LookAtLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1003,7 @@ func (x *LookAtLoginResponse) String() string {
 func (*LookAtLoginResponse) ProtoMessage() {}
 
 func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1016,7 @@ func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookAtLoginResponse.ProtoReflect.Descriptor instead.
 func (*LookAtLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LookAtLoginResponse) GetCredentials() []*Credential {
@@ -966,6 +1047,13 @@ func (x *LookAtLoginResponse) GetExists() bool {
 	return false
 }
 
+func (x *LookAtLoginResponse) GetErased() bool {
+	if x != nil {
+		return x.Erased
+	}
+	return false
+}
+
 type CreateAccountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *Credential            `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -975,7 +1063,7 @@ type CreateAccountRequest struct {
 
 func (x *CreateAccountRequest) Reset() {
 	*x = CreateAccountRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +1075,7 @@ func (x *CreateAccountRequest) String() string {
 func (*CreateAccountRequest) ProtoMessage() {}
 
 func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +1088,7 @@ func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountRequest.ProtoReflect.Descriptor instead.
 func (*CreateAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateAccountRequest) GetFirst() *Credential {
@@ -1018,7 +1106,7 @@ type CreateAccountResponse struct {
 
 func (x *CreateAccountResponse) Reset() {
 	*x = CreateAccountResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1118,7 @@ func (x *CreateAccountResponse) String() string {
 func (*CreateAccountResponse) ProtoMessage() {}
 
 func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1131,7 @@ func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountResponse.ProtoReflect.Descriptor instead.
 func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 type EnterRequest struct {
@@ -1064,7 +1152,7 @@ type EnterRequest struct {
 
 func (x *EnterRequest) Reset() {
 	*x = EnterRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +1164,7 @@ func (x *EnterRequest) String() string {
 func (*EnterRequest) ProtoMessage() {}
 
 func (x *EnterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +1177,7 @@ func (x *EnterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterRequest.ProtoReflect.Descriptor instead.
 func (*EnterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EnterRequest) GetFirst() *Proved {
@@ -1174,7 +1262,7 @@ type Region struct {
 
 func (x *Region) Reset() {
 	*x = Region{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1274,7 @@ func (x *Region) String() string {
 func (*Region) ProtoMessage() {}
 
 func (x *Region) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1287,7 @@ func (x *Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Region.ProtoReflect.Descriptor instead.
 func (*Region) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Region) GetLatitude() int64 {
@@ -1235,7 +1323,7 @@ type EnterResponse struct {
 
 func (x *EnterResponse) Reset() {
 	*x = EnterResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1335,7 @@ func (x *EnterResponse) String() string {
 func (*EnterResponse) ProtoMessage() {}
 
 func (x *EnterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1348,7 @@ func (x *EnterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterResponse.ProtoReflect.Descriptor instead.
 func (*EnterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EnterResponse) GetIssuedAt() int64 {
@@ -1303,7 +1391,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1315,7 +1403,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1328,7 +1416,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1368,7 +1456,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1468,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1481,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1412,7 +1500,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1512,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1525,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *Proved {
@@ -1455,7 +1543,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1555,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1568,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 type KeepCredentialRequest struct {
@@ -1494,7 +1582,7 @@ type KeepCredentialRequest struct {
 
 func (x *KeepCredentialRequest) Reset() {
 	*x = KeepCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1594,7 @@ func (x *KeepCredentialRequest) String() string {
 func (*KeepCredentialRequest) ProtoMessage() {}
 
 func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1607,7 @@ func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialRequest.ProtoReflect.Descriptor instead.
 func (*KeepCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *KeepCredentialRequest) GetProved() *Proved {
@@ -1551,7 +1639,7 @@ type KeepCredentialResponse struct {
 
 func (x *KeepCredentialResponse) Reset() {
 	*x = KeepCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1651,7 @@ func (x *KeepCredentialResponse) String() string {
 func (*KeepCredentialResponse) ProtoMessage() {}
 
 func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1664,7 @@ func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialResponse.ProtoReflect.Descriptor instead.
 func (*KeepCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 type LoseCredentialRequest struct {
@@ -1588,7 +1676,7 @@ type LoseCredentialRequest struct {
 
 func (x *LoseCredentialRequest) Reset() {
 	*x = LoseCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1600,7 +1688,7 @@ func (x *LoseCredentialRequest) String() string {
 func (*LoseCredentialRequest) ProtoMessage() {}
 
 func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +1701,7 @@ func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialRequest.ProtoReflect.Descriptor instead.
 func (*LoseCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LoseCredentialRequest) GetName() string {
@@ -1631,7 +1719,7 @@ type LoseCredentialResponse struct {
 
 func (x *LoseCredentialResponse) Reset() {
 	*x = LoseCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1731,7 @@ func (x *LoseCredentialResponse) String() string {
 func (*LoseCredentialResponse) ProtoMessage() {}
 
 func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1744,7 @@ func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialResponse.ProtoReflect.Descriptor instead.
 func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 type MayRenameRequest struct {
@@ -1668,7 +1756,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1768,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1781,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -1711,7 +1799,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1811,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1824,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 type RemindOfDeviceRequest struct {
@@ -1747,7 +1835,7 @@ type RemindOfDeviceRequest struct {
 
 func (x *RemindOfDeviceRequest) Reset() {
 	*x = RemindOfDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1847,7 @@ func (x *RemindOfDeviceRequest) String() string {
 func (*RemindOfDeviceRequest) ProtoMessage() {}
 
 func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1860,7 @@ func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 type RemindOfDeviceResponse struct {
@@ -1783,7 +1871,7 @@ type RemindOfDeviceResponse struct {
 
 func (x *RemindOfDeviceResponse) Reset() {
 	*x = RemindOfDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1883,7 @@ func (x *RemindOfDeviceResponse) String() string {
 func (*RemindOfDeviceResponse) ProtoMessage() {}
 
 func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1896,7 @@ func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 type AskResetRequest struct {
@@ -1820,7 +1908,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1920,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1933,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1865,7 +1953,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +1965,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +1978,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -1915,7 +2003,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +2015,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2028,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 type EndResetResponse struct {
@@ -1951,7 +2039,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2051,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2064,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -1990,7 +2078,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2090,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2103,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2043,7 +2131,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2143,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2156,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2081,6 +2169,51 @@ func (x *CredentialHolder) GetUserId() string {
 func (x *CredentialHolder) GetReservedUntil() int64 {
 	if x != nil {
 		return x.ReservedUntil
+	}
+	return 0
+}
+
+// A BarredName was that of an account that was erased while it was suspended. It does not say of which.
+type BarredName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BarredName) Reset() {
+	*x = BarredName{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BarredName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BarredName) ProtoMessage() {}
+
+func (x *BarredName) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
+func (*BarredName) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *BarredName) GetAt() int64 {
+	if x != nil {
+		return x.At
 	}
 	return 0
 }
@@ -2105,7 +2238,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2250,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2263,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2221,7 +2354,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2366,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2379,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2277,7 +2410,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2422,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2435,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2402,10 +2535,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x17WithdrawAttemptResponse\x12\x16\n" +
 	"\x06others\x18\x01 \x01(\rR\x06others\"'\n" +
 	"\x11NameHolderRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"I\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"l\n" +
 	"\x12NameHolderResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
-	"\breserved\x18\x02 \x01(\bR\breserved\"[\n" +
+	"\breserved\x18\x02 \x01(\bR\breserved\x12!\n" +
+	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\"[\n" +
 	"\x0fHoldNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
@@ -2415,13 +2549,16 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
-	"\x13ReleaseNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"\x94\x01\n" +
+	"\x13ReleaseNameResponse\"\x10\n" +
+	"\x0eBarNameRequest\"\x11\n" +
+	"\x0fBarNameResponse\"\x14\n" +
+	"\x12LookAtLoginRequest\"\xac\x01\n" +
 	"\x13LookAtLoginResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
-	"\x06exists\x18\x04 \x01(\bR\x06exists\"A\n" +
+	"\x06exists\x18\x04 \x01(\bR\x06exists\x12\x16\n" +
+	"\x06erased\x18\x05 \x01(\bR\x06erased\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
 	"\x15CreateAccountResponse\"\xa6\x02\n" +
@@ -2491,7 +2628,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\banswered\x18\x06 \x01(\bR\banswered:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xfc\x03\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x8a\x01\n" +
+	"\n" +
+	"BarredName\x12\x0e\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xfc\x03\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -2510,14 +2650,15 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"acceptedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\x88\v\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xd0\v\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawAttemptRequest\x1a .kith.v1.WithdrawAttemptResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12V\n" +
 	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x04Hold\x12\x18.kith.v1.HoldNameRequest\x1a\x19.kith.v1.HoldNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
-	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12P\n" +
+	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12F\n" +
+	"\x03Bar\x12\x17.kith.v1.BarNameRequest\x1a\x18.kith.v1.BarNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12P\n" +
 	"\x04Look\x12\x1b.kith.v1.LookAtLoginRequest\x1a\x1c.kith.v1.LookAtLoginResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Create\x12\x1d.kith.v1.CreateAccountRequest\x1a\x1e.kith.v1.CreateAccountResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +
@@ -2550,7 +2691,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2567,93 +2708,98 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*HoldNameResponse)(nil),        // 12: kith.v1.HoldNameResponse
 	(*ReleaseNameRequest)(nil),      // 13: kith.v1.ReleaseNameRequest
 	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
-	(*LookAtLoginRequest)(nil),      // 15: kith.v1.LookAtLoginRequest
-	(*LookAtLoginResponse)(nil),     // 16: kith.v1.LookAtLoginResponse
-	(*CreateAccountRequest)(nil),    // 17: kith.v1.CreateAccountRequest
-	(*CreateAccountResponse)(nil),   // 18: kith.v1.CreateAccountResponse
-	(*EnterRequest)(nil),            // 19: kith.v1.EnterRequest
-	(*Region)(nil),                  // 20: kith.v1.Region
-	(*EnterResponse)(nil),           // 21: kith.v1.EnterResponse
-	(*RotateRequest)(nil),           // 22: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 23: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 24: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 25: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),   // 26: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),  // 27: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),   // 28: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),  // 29: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),        // 30: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 31: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),   // 32: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),  // 33: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),         // 34: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 35: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 36: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 37: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 38: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 39: kith.v1.CredentialHolder
-	(*KnownDevice)(nil),             // 40: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 41: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 42: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 43: kith.v1.Credential
-	(Credential_Way)(0),             // 44: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 45: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 46: kith.v1.SecurityEntry
+	(*BarNameRequest)(nil),          // 15: kith.v1.BarNameRequest
+	(*BarNameResponse)(nil),         // 16: kith.v1.BarNameResponse
+	(*LookAtLoginRequest)(nil),      // 17: kith.v1.LookAtLoginRequest
+	(*LookAtLoginResponse)(nil),     // 18: kith.v1.LookAtLoginResponse
+	(*CreateAccountRequest)(nil),    // 19: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),   // 20: kith.v1.CreateAccountResponse
+	(*EnterRequest)(nil),            // 21: kith.v1.EnterRequest
+	(*Region)(nil),                  // 22: kith.v1.Region
+	(*EnterResponse)(nil),           // 23: kith.v1.EnterResponse
+	(*RotateRequest)(nil),           // 24: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 25: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 26: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 27: kith.v1.ConfirmLoginResponse
+	(*KeepCredentialRequest)(nil),   // 28: kith.v1.KeepCredentialRequest
+	(*KeepCredentialResponse)(nil),  // 29: kith.v1.KeepCredentialResponse
+	(*LoseCredentialRequest)(nil),   // 30: kith.v1.LoseCredentialRequest
+	(*LoseCredentialResponse)(nil),  // 31: kith.v1.LoseCredentialResponse
+	(*MayRenameRequest)(nil),        // 32: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 33: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),   // 34: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 35: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 36: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 37: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 38: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 39: kith.v1.EndResetResponse
+	(*Attempts)(nil),                // 40: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 41: kith.v1.CredentialHolder
+	(*BarredName)(nil),              // 42: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 43: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 44: kith.v1.UsedProof
+	(*Attempts_Attempt)(nil),        // 45: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 46: kith.v1.Credential
+	(Credential_Way)(0),             // 47: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 48: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 49: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	43, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	46, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	44, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	43, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	43, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	47, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	46, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	46, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 6: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 7: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	20, // 8: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	45, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	22, // 8: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
+	48, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 10: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 11: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 12: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	42, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	46, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	20, // 15: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	46, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	45, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	49, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	22, // 15: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	49, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
 	3,  // 17: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 18: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 19: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
 	9,  // 20: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
 	11, // 21: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
 	13, // 22: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 23: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	17, // 24: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	19, // 25: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	22, // 26: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	24, // 27: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	26, // 28: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	28, // 29: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	30, // 30: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	32, // 31: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	34, // 32: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	36, // 33: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 34: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 35: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 36: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 37: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 38: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 39: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 40: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	18, // 41: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	21, // 42: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	23, // 43: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	25, // 44: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	27, // 45: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	29, // 46: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	31, // 47: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	33, // 48: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	35, // 49: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	37, // 50: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	34, // [34:51] is the sub-list for method output_type
-	17, // [17:34] is the sub-list for method input_type
+	15, // 23: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	17, // 24: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	19, // 25: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	21, // 26: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	24, // 27: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	26, // 28: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	28, // 29: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	30, // 30: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	32, // 31: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	34, // 32: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	36, // 33: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	38, // 34: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	4,  // 35: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 36: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 37: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 38: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 39: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 40: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 41: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	18, // 42: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	20, // 43: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	23, // 44: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	25, // 45: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	27, // 46: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	29, // 47: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	31, // 48: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	33, // 49: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	35, // 50: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	37, // 51: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	39, // 52: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	35, // [35:53] is the sub-list for method output_type
+	17, // [17:35] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -2673,7 +2819,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   42,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

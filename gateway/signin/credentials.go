@@ -52,6 +52,9 @@ func (v *visit) keep(p *pb.Proved) error {
 		if err != nil {
 			return err
 		}
+		if at.barred != nil && v.Caller.Key() == "" {
+			return at.barred
+		}
 		if at.user != "" && at.user != v.Caller.User && !at.yields(c) {
 			return entity.Errorf(entity.Conflict, "this belongs to another account; remove it there first")
 		}

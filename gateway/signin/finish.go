@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -19,6 +20,8 @@ import (
 type account struct {
 	user  string
 	stale string // the user who has given the name up, if it does not know that yet
+	// barred says why the name cannot go to another account now, if it cannot.
+	barred error
 	*pb.LookAtLoginResponse
 }
 
@@ -41,6 +44,10 @@ func (v *visit) lookUp(c *pb.Credential) (account, error) {
 	switch at, err := v.look(holder.UserId); {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
+	case holder.BarredUntil != 0:
+		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was suspended; it can be used again from %s", time.UnixMilli(holder.BarredUntil).UTC().Format("2006-01-02 15:04 UTC"))}, nil
+	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
+		return account{stale: holder.UserId, barred: entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")}, nil
 	case holder.Reserved:
 		return account{}, nil
 	}
@@ -117,6 +124,8 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 	switch in.user = at.user; {
 	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
 		return in, err
+	case at.barred != nil:
+		return in, at.barred
 	case !user.CreateUsers.Of(v.Policy):
 		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
 	}

@@ -300,3 +300,33 @@ func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
 		})
 	}
 }
+
+func TestASuspensionOutlastsTheAccount(t *testing.T) {
+	w := newWorld(t)
+	eve, spare := w.app().signIn(annMail), w.app().signIn("spare@example.org")
+	eve.do(&pb.AddCredentialRequest{Proof: eve.code(annNumber)})
+	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", ""), &pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
+	must(t, err)
+	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
+	for _, to := range []string{annMail, annNumber} {
+		again := w.app()
+		again.refused(with(again.code(to)), entity.Denied)
+		spare.refused(&pb.AddCredentialRequest{Proof: spare.code(to)}, entity.Denied)
+	}
+	_, err = w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", spare.tokens.UserId)}, &pb.AddCredentialRequest{Verified: annNumber})
+	must(t, err)
+	w.app().signIn(annNumber).inside(spare, true)
+	w.pass(30 * day)
+	w.app().signIn(annMail).list()
+}
+
+func TestNobodySignsUpBeforeANameHasHeardOfAnErasure(t *testing.T) {
+	w := newWorld(t)
+	eve, again := w.app().signIn(annMail), w.app()
+	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
+	v := &visit{Desk: w.Desk, ctx: t.Context(), tenant: w.tenants[1]}
+	_, c, _ := v.address(annMail)
+	_, err := call[proto.Message](v, v.as(eve.tokens.UserId), &pb.HoldNameRequest{Name: c.Name}) // As if the tells were still on their way.
+	must(t, err)
+	again.refused(with(again.code(annMail)), entity.Overloaded)
+}

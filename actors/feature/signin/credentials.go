@@ -207,12 +207,18 @@ func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialRespo
 	return &pb.LoseCredentialResponse{}, nil
 }
 
-// erased frees the names of an erased person.
+// erased frees the names of an erased person. Those of a suspended one are barred first.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+	account, _ := user.Accounts.Get(tx)
 	for _, c := range user.Credentials.Edit(tx).Credentials {
-		if c.Way.Leads() {
-			user.Forgotten(tx, entity.Name(tx.Self().Tenant, c.Name))
+		if !c.Way.Leads() {
+			continue
 		}
+		name := entity.Name(tx.Self().Tenant, c.Name)
+		if account.GetSuspendedFor() != "" {
+			tx.Tell(name, &pb.BarNameRequest{})
+		}
+		user.Forgotten(tx, name)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ var used = entity.TableBy[pb.UsedProofKey]()
 
 func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
 	if user.RequireSelf(v) != nil {
-		return &pb.LookAtLoginResponse{Exists: true}, nil
+		return &pb.LookAtLoginResponse{Exists: true, Erased: user.IsErased(v)}, nil
 	}
 	// A device that came by a link has no guesses of its own until it has proved something. Otherwise the
 	// thief of one device could link others to get more.

@@ -11,11 +11,23 @@ import (
 // up with one address at once get one account, also if the server stops in between.
 const reservedFor = 10 * time.Minute
 
-var holders = entity.OneRow[pb.CredentialHolder]()
+var barredFor = entity.NewSpan("suspension_outlasts_account", 30*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 3660 * day,
+	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
+	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
+		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})
+
+var (
+	holders = entity.OneRow[pb.CredentialHolder]()
+	bars    = entity.OneRow[pb.BarredName]()
+)
 
 func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, error) {
 	row, _ := holders.Get(v)
-	return &pb.NameHolderResponse{UserId: row.GetUserId(), Reserved: row.GetReservedUntil() != 0}, nil
+	resp := &pb.NameHolderResponse{UserId: row.GetUserId(), Reserved: row.GetReservedUntil() != 0}
+	if barred, ok := bars.Get(v); ok && within(v, barred.At, barredFor.Of(v)) {
+		resp.BarredUntil = barred.At + barredFor.Of(v).Milliseconds()
+	}
+	return resp, nil
 }
 
 // hold decides between two users who have the same name among their credentials: one of them loses it.
@@ -45,4 +57,9 @@ func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse
 		holders.Delete(tx)
 	}
 	return &pb.ReleaseNameResponse{}, nil
+}
+
+func bar(tx *entity.Tx, _ *pb.BarNameRequest) (*pb.BarNameResponse, error) {
+	bars.Put(tx, &pb.BarredName{At: tx.Now().UnixMilli()})
+	return &pb.BarNameResponse{}, nil
 }

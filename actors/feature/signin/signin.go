@@ -26,6 +26,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Query(holder),
 	entity.Command(hold),
 	entity.Command(release),
+	entity.Command(bar),
 
 	entity.Query(look),
 	entity.Command(create),
