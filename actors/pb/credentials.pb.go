@@ -63,11 +63,13 @@ type ListCredentialsResponse struct {
 	Confirmed   bool                   `protobuf:"varint,2,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // This device can change them without Confirm.
 	// This device has signed in unusually. It can change them from this time on, in Unix milliseconds, or
 	// when another device has recognized it. 0: now.
-	TrustedAt     int64            `protobuf:"varint,3,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"`
-	ResetAt       int64            `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // As in ResetSignInResponse; 0: nobody waits.
-	Unusual       []*UnusualSignIn `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                 // Of other devices, until they are recognized or signed out from here.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TrustedAt       int64            `protobuf:"varint,3,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"`
+	ResetAt         int64            `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`                         // As in ResetSignInResponse; 0: nobody waits.
+	Unusual         []*UnusualSignIn `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
+	NumberConfirmed bool             `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
+	NewNumber       *CredentialItem  `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListCredentialsResponse) Reset() {
@@ -131,6 +133,20 @@ func (x *ListCredentialsResponse) GetResetAt() int64 {
 func (x *ListCredentialsResponse) GetUnusual() []*UnusualSignIn {
 	if x != nil {
 		return x.Unusual
+	}
+	return nil
+}
+
+func (x *ListCredentialsResponse) GetNumberConfirmed() bool {
+	if x != nil {
+		return x.NumberConfirmed
+	}
+	return false
+}
+
+func (x *ListCredentialsResponse) GetNewNumber() *CredentialItem {
+	if x != nil {
+		return x.NewNumber
 	}
 	return nil
 }
@@ -266,9 +282,11 @@ func (x *UnusualSignIn) GetReminder() bool {
 }
 
 type ConfirmIdentityRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Proof         *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
-	Installation  *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Proof        *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
+	Installation *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	// The proof is a code for the phone number, which they want to change. It does not replace a second factor.
+	Number        bool `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -317,6 +335,13 @@ func (x *ConfirmIdentityRequest) GetInstallation() *Installation {
 	return nil
 }
 
+func (x *ConfirmIdentityRequest) GetNumber() bool {
+	if x != nil {
+		return x.Number
+	}
+	return false
+}
+
 type ConfirmIdentityResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -359,8 +384,11 @@ type AddCredentialRequest struct {
 	Recovery bool                   `protobuf:"varint,2,opt,name=recovery,proto3" json:"recovery,omitempty"` // The mail address is the one that recovers the second password.
 	Label    string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`        // Of a passkey.
 	// For server keys, instead of a proof: a mail address or a phone number that the app has verified.
-	Verified      string        `protobuf:"bytes,4,opt,name=verified,proto3" json:"verified,omitempty"`
-	Installation  *Installation `protobuf:"bytes,5,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	Verified     string        `protobuf:"bytes,4,opt,name=verified,proto3" json:"verified,omitempty"`
+	Installation *Installation `protobuf:"bytes,5,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	// They cannot get a code for their old phone number. Then the new one waits, all their devices are told, and
+	// each can stop it. If the old number is their only credential, this needs no confirmation.
+	NumberLost    bool `protobuf:"varint,6,opt,name=number_lost,json=numberLost,proto3" json:"number_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -428,6 +456,13 @@ func (x *AddCredentialRequest) GetInstallation() *Installation {
 		return x.Installation
 	}
 	return nil
+}
+
+func (x *AddCredentialRequest) GetNumberLost() bool {
+	if x != nil {
+		return x.NumberLost
+	}
+	return false
 }
 
 type AddCredentialResponse struct {
@@ -1052,6 +1087,86 @@ func (*SetResetResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
 }
 
+type StopNewNumberRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopNewNumberRequest) Reset() {
+	*x = StopNewNumberRequest{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopNewNumberRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopNewNumberRequest) ProtoMessage() {}
+
+func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopNewNumberRequest.ProtoReflect.Descriptor instead.
+func (*StopNewNumberRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *StopNewNumberRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+type StopNewNumberResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopNewNumberResponse) Reset() {
+	*x = StopNewNumberResponse{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopNewNumberResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopNewNumberResponse) ProtoMessage() {}
+
+func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopNewNumberResponse.ProtoReflect.Descriptor instead.
+func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
+}
+
 type SecurityLogRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1062,7 +1177,7 @@ type SecurityLogRequest struct {
 
 func (x *SecurityLogRequest) Reset() {
 	*x = SecurityLogRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1189,7 @@ func (x *SecurityLogRequest) String() string {
 func (*SecurityLogRequest) ProtoMessage() {}
 
 func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1202,7 @@ func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogRequest.ProtoReflect.Descriptor instead.
 func (*SecurityLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SecurityLogRequest) GetCursor() string {
@@ -1114,7 +1229,7 @@ type SecurityLogResponse struct {
 
 func (x *SecurityLogResponse) Reset() {
 	*x = SecurityLogResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1241,7 @@ func (x *SecurityLogResponse) String() string {
 func (*SecurityLogResponse) ProtoMessage() {}
 
 func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1254,7 @@ func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogResponse.ProtoReflect.Descriptor instead.
 func (*SecurityLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SecurityLogResponse) GetEntries() []*SecurityEntry {
@@ -1165,7 +1280,7 @@ type CredentialsChanged struct {
 
 func (x *CredentialsChanged) Reset() {
 	*x = CredentialsChanged{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1292,7 @@ func (x *CredentialsChanged) String() string {
 func (*CredentialsChanged) ProtoMessage() {}
 
 func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1305,7 @@ func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialsChanged.ProtoReflect.Descriptor instead.
 func (*CredentialsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
 }
 
 // SignedIn says that a device has proved who uses it.
@@ -1206,7 +1321,7 @@ type SignedIn struct {
 
 func (x *SignedIn) Reset() {
 	*x = SignedIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1333,7 @@ func (x *SignedIn) String() string {
 func (*SignedIn) ProtoMessage() {}
 
 func (x *SignedIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1346,7 @@ func (x *SignedIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedIn.ProtoReflect.Descriptor instead.
 func (*SignedIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SignedIn) GetDeviceId() string {
@@ -1267,14 +1382,17 @@ var File_actors_feature_signin_credentials_proto protoreflect.FileDescriptor
 const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"'actors/feature/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x18\n" +
-	"\x16ListCredentialsRequest\"\xde\x01\n" +
+	"\x16ListCredentialsRequest\"\xc1\x02\n" +
 	"\x17ListCredentialsResponse\x129\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x17.kith.v1.CredentialItemR\vcredentials\x12\x1c\n" +
 	"\tconfirmed\x18\x02 \x01(\bR\tconfirmed\x12\x1d\n" +
 	"\n" +
 	"trusted_at\x18\x03 \x01(\x03R\ttrustedAt\x12\x19\n" +
 	"\breset_at\x18\x04 \x01(\x03R\aresetAt\x120\n" +
-	"\aunusual\x18\x05 \x03(\v2\x16.kith.v1.UnusualSignInR\aunusual\"|\n" +
+	"\aunusual\x18\x05 \x03(\v2\x16.kith.v1.UnusualSignInR\aunusual\x12)\n" +
+	"\x10number_confirmed\x18\x06 \x01(\bR\x0fnumberConfirmed\x126\n" +
+	"\n" +
+	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\"|\n" +
 	"\x0eCredentialItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
 	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
@@ -1283,17 +1401,20 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\rUnusualSignIn\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12,\n" +
 	"\x05entry\x18\x02 \x01(\v2\x16.kith.v1.SecurityEntryR\x05entry\x12\x1a\n" +
-	"\breminder\x18\x03 \x01(\bR\breminder\"y\n" +
+	"\breminder\x18\x03 \x01(\bR\breminder\"\x91\x01\n" +
 	"\x16ConfirmIdentityRequest\x12$\n" +
 	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x129\n" +
-	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x19\n" +
-	"\x17ConfirmIdentityResponse\"\xc5\x01\n" +
+	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\bR\x06number\"\x19\n" +
+	"\x17ConfirmIdentityResponse\"\xe6\x01\n" +
 	"\x14AddCredentialRequest\x12$\n" +
 	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x1a\n" +
 	"\brecovery\x18\x02 \x01(\bR\brecovery\x12\x14\n" +
 	"\x05label\x18\x03 \x01(\tR\x05label\x12\x1a\n" +
 	"\bverified\x18\x04 \x01(\tR\bverified\x129\n" +
-	"\finstallation\x18\x05 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x17\n" +
+	"\finstallation\x18\x05 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x1f\n" +
+	"\vnumber_lost\x18\x06 \x01(\bR\n" +
+	"numberLost\"\x17\n" +
 	"\x15AddCredentialResponse\"'\n" +
 	"\x11NewPasskeyRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"L\n" +
@@ -1328,7 +1449,11 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06wanted\x18\x02 \x01(\bR\x06wanted\"\x12\n" +
-	"\x10SetResetResponse\"B\n" +
+	"\x10SetResetResponse\"5\n" +
+	"\x14StopNewNumberRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\"\x17\n" +
+	"\x15StopNewNumberResponse\"B\n" +
 	"\x12SecurityLogRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
@@ -1340,7 +1465,7 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x03 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xf9\x06\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xdb\a\n" +
 	"\vCredentials\x12\\\n" +
 	"\x04List\x12\x1f.kith.v1.ListCredentialsRequest\x1a .kith.v1.ListCredentialsResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x06\x90\x02\x01\x12\\\n" +
@@ -1356,7 +1481,8 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\bShowLink\x12\x18.kith.v1.ShowLinkRequest\x1a\x19.kith.v1.ShowLinkResponse\"\r\x8a\xb5\x18\x06@\x01`\x01x\x06\x90\x02\x01\x12^\n" +
 	"\tRecognize\x12\x1f.kith.v1.RecognizeDeviceRequest\x1a .kith.v1.RecognizeDeviceResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01x\x06\x12Q\n" +
-	"\bSetReset\x12\x18.kith.v1.SetResetRequest\x1a\x19.kith.v1.SetResetResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12Q\n" +
+	"\bSetReset\x12\x18.kith.v1.SetResetRequest\x1a\x19.kith.v1.SetResetResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12`\n" +
+	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12Q\n" +
 	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1371,7 +1497,7 @@ func file_actors_feature_signin_credentials_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_credentials_proto_rawDescData
 }
 
-var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*ListCredentialsRequest)(nil),   // 0: kith.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),  // 1: kith.v1.ListCredentialsResponse
@@ -1393,50 +1519,55 @@ var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*RecognizeDeviceResponse)(nil),  // 17: kith.v1.RecognizeDeviceResponse
 	(*SetResetRequest)(nil),          // 18: kith.v1.SetResetRequest
 	(*SetResetResponse)(nil),         // 19: kith.v1.SetResetResponse
-	(*SecurityLogRequest)(nil),       // 20: kith.v1.SecurityLogRequest
-	(*SecurityLogResponse)(nil),      // 21: kith.v1.SecurityLogResponse
-	(*CredentialsChanged)(nil),       // 22: kith.v1.CredentialsChanged
-	(*SignedIn)(nil),                 // 23: kith.v1.SignedIn
-	(Credential_Way)(0),              // 24: kith.v1.Credential.Way
-	(*SecurityEntry)(nil),            // 25: kith.v1.SecurityEntry
-	(*Proof)(nil),                    // 26: kith.v1.Proof
-	(*Installation)(nil),             // 27: kith.v1.Installation
+	(*StopNewNumberRequest)(nil),     // 20: kith.v1.StopNewNumberRequest
+	(*StopNewNumberResponse)(nil),    // 21: kith.v1.StopNewNumberResponse
+	(*SecurityLogRequest)(nil),       // 22: kith.v1.SecurityLogRequest
+	(*SecurityLogResponse)(nil),      // 23: kith.v1.SecurityLogResponse
+	(*CredentialsChanged)(nil),       // 24: kith.v1.CredentialsChanged
+	(*SignedIn)(nil),                 // 25: kith.v1.SignedIn
+	(Credential_Way)(0),              // 26: kith.v1.Credential.Way
+	(*SecurityEntry)(nil),            // 27: kith.v1.SecurityEntry
+	(*Proof)(nil),                    // 28: kith.v1.Proof
+	(*Installation)(nil),             // 29: kith.v1.Installation
 }
 var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
 	3,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
-	24, // 2: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
-	25, // 3: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
-	26, // 4: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
-	27, // 5: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
-	26, // 6: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
-	27, // 7: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
-	25, // 8: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
-	0,  // 9: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
-	4,  // 10: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
-	6,  // 11: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
-	8,  // 12: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
-	10, // 13: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
-	12, // 14: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
-	14, // 15: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
-	16, // 16: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
-	18, // 17: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
-	20, // 18: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
-	1,  // 19: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
-	5,  // 20: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
-	7,  // 21: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
-	9,  // 22: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
-	11, // 23: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
-	13, // 24: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
-	15, // 25: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
-	17, // 26: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
-	19, // 27: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
-	21, // 28: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
-	19, // [19:29] is the sub-list for method output_type
-	9,  // [9:19] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	2,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
+	26, // 3: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
+	27, // 4: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
+	28, // 5: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
+	29, // 6: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
+	28, // 7: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
+	29, // 8: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
+	27, // 9: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
+	0,  // 10: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
+	4,  // 11: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
+	6,  // 12: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
+	8,  // 13: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
+	10, // 14: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
+	12, // 15: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
+	14, // 16: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
+	16, // 17: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
+	18, // 18: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
+	20, // 19: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
+	22, // 20: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
+	1,  // 21: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
+	5,  // 22: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
+	7,  // 23: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
+	9,  // 24: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
+	11, // 25: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
+	13, // 26: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
+	15, // 27: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
+	17, // 28: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
+	19, // 29: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
+	21, // 30: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
+	23, // 31: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
+	21, // [21:32] is the sub-list for method output_type
+	10, // [10:21] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_credentials_proto_init() }
@@ -1453,7 +1584,7 @@ func file_actors_feature_signin_credentials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1494,6 +1494,7 @@ func (x *RotateResponse) GetIssuedAt() int64 {
 type ConfirmLoginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
+	Number        bool                   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // As in ConfirmIdentityRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1535,6 +1536,13 @@ func (x *ConfirmLoginRequest) GetProved() *Proved {
 	return nil
 }
 
+func (x *ConfirmLoginRequest) GetNumber() bool {
+	if x != nil {
+		return x.Number
+	}
+	return false
+}
+
 type ConfirmLoginResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1574,8 +1582,9 @@ func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
 type KeepCredentialRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
-	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // As in HoldNameRequest.
-	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`  // The caller has shown the secret of their device, and not only its token.
+	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`                        // As in HoldNameRequest.
+	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`                         // The caller has shown the secret of their device, and not only its token.
+	NumberLost    bool                   `protobuf:"varint,4,opt,name=number_lost,json=numberLost,proto3" json:"number_lost,omitempty"` // As in AddCredentialRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1627,6 +1636,13 @@ func (x *KeepCredentialRequest) GetReplaces() string {
 func (x *KeepCredentialRequest) GetPresent() bool {
 	if x != nil {
 		return x.Present
+	}
+	return false
+}
+
+func (x *KeepCredentialRequest) GetNumberLost() bool {
+	if x != nil {
+		return x.NumberLost
 	}
 	return false
 }
@@ -2067,6 +2083,78 @@ func (*EndResetResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
+type TakeNewNumberRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeNewNumberRequest) Reset() {
+	*x = TakeNewNumberRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeNewNumberRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeNewNumberRequest) ProtoMessage() {}
+
+func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeNewNumberRequest.ProtoReflect.Descriptor instead.
+func (*TakeNewNumberRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+}
+
+type TakeNewNumberResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeNewNumberResponse) Reset() {
+	*x = TakeNewNumberResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeNewNumberResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeNewNumberResponse) ProtoMessage() {}
+
+func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeNewNumberResponse.ProtoReflect.Descriptor instead.
+func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+}
+
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
 type Attempts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2078,7 +2166,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2178,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2191,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2131,7 +2219,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2231,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2244,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2183,7 +2271,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2283,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2296,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -2220,25 +2308,26 @@ func (x *BarredName) GetAt() int64 {
 
 // A KnownDevice has signed in to this account before.
 type KnownDevice struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Network       string                 `protobuf:"bytes,1,opt,name=network,proto3" json:"network,omitempty"`
-	UsedAt        int64                  `protobuf:"varint,2,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // Unix milliseconds, like the others.
-	ConfirmedAt   int64                  `protobuf:"varint,3,opt,name=confirmed_at,json=confirmedAt,proto3" json:"confirmed_at,omitempty"`
-	TrustedAt     int64                  `protobuf:"varint,4,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"` // As in ListCredentialsResponse.
-	Unusual       *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
-	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
-	ApprovedBy    string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`  // The device that has read its QR code, and needs no warning.
-	Region        *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                            // Of its last sign-in,
-	SeenAt        int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`             // which was at this time.
-	Reminder      *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                       // Its first sign-in, until the owner has accepted it some hours later.
-	AcceptedBy    []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"` // Devices that have, but are in doubt themselves.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Network           string                 `protobuf:"bytes,1,opt,name=network,proto3" json:"network,omitempty"`
+	UsedAt            int64                  `protobuf:"varint,2,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // Unix milliseconds, like the others.
+	ConfirmedAt       int64                  `protobuf:"varint,3,opt,name=confirmed_at,json=confirmedAt,proto3" json:"confirmed_at,omitempty"`
+	TrustedAt         int64                  `protobuf:"varint,4,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"` // As in ListCredentialsResponse.
+	Unusual           *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
+	AddedAt           int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
+	ApprovedBy        string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`                          // The device that has read its QR code, and needs no warning.
+	Region            *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                                                    // Of its last sign-in,
+	SeenAt            int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`                                     // which was at this time.
+	Reminder          *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                                               // Its first sign-in, until the owner has accepted it some hours later.
+	AcceptedBy        []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"`                         // Devices that have, but are in doubt themselves.
+	NumberConfirmedAt int64                  `protobuf:"varint,12,opt,name=number_confirmed_at,json=numberConfirmedAt,proto3" json:"number_confirmed_at,omitempty"` // When it has last had a code for the phone number.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2339,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2352,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2343,6 +2432,13 @@ func (x *KnownDevice) GetAcceptedBy() []string {
 	return nil
 }
 
+func (x *KnownDevice) GetNumberConfirmedAt() int64 {
+	if x != nil {
+		return x.NumberConfirmedAt
+	}
+	return 0
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2354,7 +2450,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2462,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2475,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2392,6 +2488,59 @@ func (x *UsedProof) GetUntil() int64 {
 func (x *UsedProof) GetDevice() string {
 	if x != nil {
 		return x.Device
+	}
+	return ""
+}
+
+// A NewNumber replaces the user's phone number after a wait, because there was no code for the old one.
+type NewNumber struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // added_at is the end of the wait, and added_by the device that has asked.
+	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`     // As in HoldNameRequest.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NewNumber) Reset() {
+	*x = NewNumber{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NewNumber) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NewNumber) ProtoMessage() {}
+
+func (x *NewNumber) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
+func (*NewNumber) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *NewNumber) GetCredential() *Credential {
+	if x != nil {
+		return x.Credential
+	}
+	return nil
+}
+
+func (x *NewNumber) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
 	}
 	return ""
 }
@@ -2410,7 +2559,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2571,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2584,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2590,14 +2739,17 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x1c\n" +
 	"\telsewhere\x18\x04 \x01(\bR\telsewhere\"-\n" +
 	"\x0eRotateResponse\x12\x1b\n" +
-	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\">\n" +
+	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\"V\n" +
 	"\x13ConfirmLoginRequest\x12'\n" +
-	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\"\x16\n" +
-	"\x14ConfirmLoginResponse\"v\n" +
+	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\bR\x06number\"\x16\n" +
+	"\x14ConfirmLoginResponse\"\x97\x01\n" +
 	"\x15KeepCredentialRequest\x12'\n" +
 	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
-	"\apresent\x18\x03 \x01(\bR\apresent\"\x18\n" +
+	"\apresent\x18\x03 \x01(\bR\apresent\x12\x1f\n" +
+	"\vnumber_lost\x18\x04 \x01(\bR\n" +
+	"numberLost\"\x18\n" +
 	"\x16KeepCredentialResponse\"+\n" +
 	"\x15LoseCredentialRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x18\n" +
@@ -2614,7 +2766,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vnumber_only\x18\x02 \x01(\bR\n" +
 	"numberOnly\"\x11\n" +
 	"\x0fEndResetRequest\"\x12\n" +
-	"\x10EndResetResponse\"\xb6\x02\n" +
+	"\x10EndResetResponse\"\x16\n" +
+	"\x14TakeNewNumberRequest\"\x17\n" +
+	"\x15TakeNewNumberResponse\"\xb6\x02\n" +
 	"\bAttempts\x125\n" +
 	"\battempts\x18\x01 \x03(\v2\x19.kith.v1.Attempts.AttemptR\battempts\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\x94\x01\n" +
@@ -2631,7 +2785,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x8a\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xfc\x03\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -2647,10 +2801,16 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\breminder\x18\n" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
-	"acceptedBy:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
+	"acceptedBy\x12.\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until2\xd0\v\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xba\x01\n" +
+	"\tNewNumber\x123\n" +
+	"\n" +
+	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
+	"credential\x12 \n" +
+	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xac\f\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -2676,6 +2836,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\bAskReset\x12\x18.kith.v1.AskResetRequest\x1a\x19.kith.v1.AskResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
+	"\rTakeNewNumber\x12\x1d.kith.v1.TakeNewNumberRequest\x1a\x1e.kith.v1.TakeNewNumberResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -2691,7 +2853,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2733,76 +2895,82 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*AskResetResponse)(nil),        // 37: kith.v1.AskResetResponse
 	(*EndResetRequest)(nil),         // 38: kith.v1.EndResetRequest
 	(*EndResetResponse)(nil),        // 39: kith.v1.EndResetResponse
-	(*Attempts)(nil),                // 40: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 41: kith.v1.CredentialHolder
-	(*BarredName)(nil),              // 42: kith.v1.BarredName
-	(*KnownDevice)(nil),             // 43: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 44: kith.v1.UsedProof
-	(*Attempts_Attempt)(nil),        // 45: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 46: kith.v1.Credential
-	(Credential_Way)(0),             // 47: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 48: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 49: kith.v1.SecurityEntry
+	(*TakeNewNumberRequest)(nil),    // 40: kith.v1.TakeNewNumberRequest
+	(*TakeNewNumberResponse)(nil),   // 41: kith.v1.TakeNewNumberResponse
+	(*Attempts)(nil),                // 42: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 43: kith.v1.CredentialHolder
+	(*BarredName)(nil),              // 44: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 45: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 46: kith.v1.UsedProof
+	(*NewNumber)(nil),               // 47: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 48: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 49: kith.v1.Credential
+	(Credential_Way)(0),             // 50: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 51: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 52: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	46, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	49, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	47, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	46, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	46, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	50, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	49, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	49, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 6: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 7: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
 	22, // 8: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	48, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	51, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 10: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 11: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 12: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	45, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	49, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	48, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	52, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	22, // 15: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	49, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	3,  // 17: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 18: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 19: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 20: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 21: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 22: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 23: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	17, // 24: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	19, // 25: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	21, // 26: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	24, // 27: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	26, // 28: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	28, // 29: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	30, // 30: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	32, // 31: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	34, // 32: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	36, // 33: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	38, // 34: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	4,  // 35: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 36: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 37: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 38: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 39: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 40: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 41: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	18, // 42: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	20, // 43: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	23, // 44: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	25, // 45: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	27, // 46: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	29, // 47: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	31, // 48: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	33, // 49: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	35, // 50: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	37, // 51: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	39, // 52: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	35, // [35:53] is the sub-list for method output_type
-	17, // [17:35] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	52, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	49, // 17: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	3,  // 18: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 19: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 20: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 21: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 22: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 23: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 24: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	17, // 25: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	19, // 26: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	21, // 27: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	24, // 28: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	26, // 29: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	28, // 30: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	30, // 31: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	32, // 32: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	34, // 33: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	36, // 34: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	38, // 35: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	40, // 36: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
+	4,  // 37: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 38: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 39: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 40: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 41: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 42: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 43: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	18, // 44: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	20, // 45: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	23, // 46: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	25, // 47: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	27, // 48: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	29, // 49: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	31, // 50: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	33, // 51: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	35, // 52: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	37, // 53: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	39, // 54: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	41, // 55: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	37, // [37:56] is the sub-list for method output_type
+	18, // [18:37] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -2819,7 +2987,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   45,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

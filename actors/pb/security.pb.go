@@ -97,7 +97,7 @@ const (
 	SecurityEntry_TOKEN_REUSED       SecurityEntry_What = 3 // A refresh token was used twice, so its device was signed out.
 	SecurityEntry_CREDENTIAL_ADDED   SecurityEntry_What = 4
 	SecurityEntry_CREDENTIAL_REMOVED SecurityEntry_What = 5
-	SecurityEntry_RESET_ASKED        SecurityEntry_What = 6
+	SecurityEntry_RESET_ASKED        SecurityEntry_What = 6 // Of the second password, or of a phone number that was lost.
 	SecurityEntry_RESET_STOPPED      SecurityEntry_What = 7
 	SecurityEntry_USERNAME_CHANGED   SecurityEntry_What = 8  // detail: the earlier one.
 	SecurityEntry_APP_ACTED          SecurityEntry_What = 9  // A server key has called a method in their name in this hour. detail: the method.
@@ -347,10 +347,12 @@ type OwnCredentials struct {
 	// milliseconds; 0: nobody waits.
 	ResetAt int64 `protobuf:"varint,3,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`
 	// They have only proved the phone number. So they get the number, and not the account.
-	NumberOnly    bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
-	SignedIn      bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NumberOnly bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
+	SignedIn   bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
+	// When they have removed their phone number without a code for it, in Unix milliseconds.
+	NumberRemovedAt int64 `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OwnCredentials) Reset() {
@@ -416,6 +418,13 @@ func (x *OwnCredentials) GetSignedIn() bool {
 		return x.SignedIn
 	}
 	return false
+}
+
+func (x *OwnCredentials) GetNumberRemovedAt() int64 {
+	if x != nil {
+		return x.NumberRemovedAt
+	}
+	return 0
 }
 
 // A SecurityEntry is a line in the log that people read to see whether somebody else uses their
@@ -544,14 +553,15 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\x9e\x02\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xca\x02\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
 	"\breset_at\x18\x03 \x01(\x03R\aresetAt\x12\x1f\n" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
-	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xae\x06\n" +
+	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn\x12*\n" +
+	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xae\x06\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +

@@ -52,6 +52,7 @@ func (m *OwnCredentials) CloneVT() *OwnCredentials {
 	r.ResetAt = m.ResetAt
 	r.NumberOnly = m.NumberOnly
 	r.SignedIn = m.SignedIn
+	r.NumberRemovedAt = m.NumberRemovedAt
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -208,6 +209,11 @@ func (m *OwnCredentials) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.NumberRemovedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NumberRemovedAt))
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.SignedIn {
 		i--
@@ -412,6 +418,9 @@ func (m *OwnCredentials) SizeVT() (n int) {
 	}
 	if m.SignedIn {
 		n += 2
+	}
+	if m.NumberRemovedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.NumberRemovedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -855,6 +864,25 @@ func (m *OwnCredentials) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.SignedIn = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field NumberRemovedAt", wireType)
+			}
+			m.NumberRemovedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.NumberRemovedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

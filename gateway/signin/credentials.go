@@ -10,7 +10,7 @@ import (
 func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResponse, error) {
 	p, err := v.checkFor(v.Caller.User, req.Proof)
 	if err == nil {
-		_, err = call[*pb.ConfirmLoginResponse](v, v.Caller, &pb.ConfirmLoginRequest{Proved: p})
+		_, err = call[*pb.ConfirmLoginResponse](v, v.Caller, &pb.ConfirmLoginRequest{Proved: p, Number: req.Number})
 	}
 	return &pb.ConfirmIdentityResponse{}, err
 }
@@ -28,7 +28,7 @@ func (v *visit) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse, er
 	case c.Way == pb.Credential_PASSKEY:
 		c.Label = req.Label
 	}
-	return &pb.AddCredentialResponse{}, v.keep(p)
+	return &pb.AddCredentialResponse{}, v.keep(&pb.KeepCredentialRequest{Proved: p, NumberLost: req.NumberLost})
 }
 
 // offered returns what a request has proved, or what a server key vouches for.
@@ -45,9 +45,9 @@ func (v *visit) offered(req *pb.AddCredentialRequest) (*pb.Proved, error) {
 }
 
 // keep adds a credential to the caller's account. Only whoever has proved a name learns that it is taken.
-func (v *visit) keep(p *pb.Proved) error {
-	req := &pb.KeepCredentialRequest{Proved: p, Present: v.installation != nil && v.device == v.Caller.Device}
-	if c := p.Credential; c.Way.Leads() {
+func (v *visit) keep(req *pb.KeepCredentialRequest) error {
+	req.Present = v.installation != nil && v.device == v.Caller.Device
+	if c := req.Proved.Credential; c.Way.Leads() {
 		at, err := v.lookUp(c)
 		if err != nil {
 			return err

@@ -213,5 +213,5 @@ func (v *visit) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordResponse
 		return nil, entity.Errorf(entity.Invalid, "the hint must not contain the password")
 	}
 	p.Credential.Label = req.Hint
-	return &pb.SetPasswordResponse{}, v.keep(p)
+	return &pb.SetPasswordResponse{}, v.keep(&pb.KeepCredentialRequest{Proved: p})
 }

@@ -272,6 +272,38 @@ withAccounts('an account begins with a call to a recycled number, and leaves no 
   assert.deepEqual(await ann.context.cookies(), []);
 });
 
+withAccounts('a new number needs a code for the old one, or waits', calls, async ({ sms, device }) => {
+  const [ann, numbers] = [await device(phone), ['+447700900123', '+447700900456', '+447700900789']];
+  const byCode = async (who, field, to) => {
+    await who.enters({ [field]: to });
+    await who.enters({ 'Six digits': (await sms.next()).code });
+  };
+  await byCode(ann, 'Mail, phone, or username', numbers[0]);
+  await ann.namesHerself();
+  const laptop = await device();
+  await laptop.press('Use a QR code');
+  await ann.page.goto(await laptop.scanned());
+  await ann.press('Sign it in');
+  await laptop.isAnn();
+
+  await laptop.goes('#/settings/security');
+  await laptop.press('Change Phone number');
+  await laptop.looksAt('First we send a code');
+  await laptop.press('I no longer have this number');
+  await laptop.looksAt('the change takes several days');
+  await byCode(laptop, 'New number', numbers[2]);
+  await laptop.press('It was me');
+  await laptop.looksAt('89 · from');
+  await ann.looksAt('Your number is about to change');
+  await ann.press('Stop the change');
+  await laptop.sees('Reset stopped');
+
+  await laptop.press('Change Phone number');
+  await byCode(laptop, 'Old number', numbers[0]);
+  await byCode(laptop, 'New number', numbers[1]);
+  await laptop.sees('+44…56');
+});
+
 withAccounts('the link to a group still leads there after signing up', [], async ({ server, device }) => {
   const { conversation_id } = await server.call(server.token('bob', 'phone'), 'Groups.Create', { request_id: 'choir', name: 'Choir', join_rule: 'OPEN' });
   const ann = await device();

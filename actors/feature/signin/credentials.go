@@ -28,9 +28,12 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	resp := &pb.ListCredentialsResponse{Confirmed: confirmed(v), ResetAt: user.Credentials.Edit(v).ResetAt}
+	resp := &pb.ListCredentialsResponse{Confirmed: confirmed(v), ResetAt: user.Credentials.Edit(v).ResetAt, NumberConfirmed: numberConfirmed(v)}
+	if row, ok := newNumbers.Get(v); ok {
+		resp.NewNumber = item(row.Credential)
+	}
 	for _, c := range listed(v) {
-		resp.Credentials = append(resp.Credentials, &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt})
+		resp.Credentials = append(resp.Credentials, item(c))
 	}
 	for key, d := range known.Scan(v, nil) {
 		if key == thisDevice(v) && user.Waits(v, d) {
@@ -45,29 +48,48 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	return resp, nil
 }
 
+func item(c *pb.Credential) *pb.CredentialItem {
+	return &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt}
+}
+
 func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
 	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
 	allowed := requireConfirmed
-	if c.Way == pb.Credential_OTHER_DEVICE && req.Present {
+	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || onlyWayLost(tx, req)) {
 		allowed = requireTrusted
 	}
 	if err := allowed(tx); err != nil || owns(tx, req.Proved) {
 		return resp, err
 	}
-	if err := cmp.Or(user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
+	later, err := numberWaits(tx, req)
+	if err := cmp.Or(err, user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
 		return nil, err
 	}
-	if len(listed(tx)) == 0 && c.Way != pb.Credential_OTHER_DEVICE {
-		setConfirmed(tx) // They can go on to add more.
-	}
-	if c.Way != pb.Credential_OTHER_DEVICE {
-		endConfirmations(tx)
-		if !several(c.Way) {
-			endWaitsWith(tx, c.Way)
+	switch {
+	case later:
+		beginNewNumber(tx, req)
+	case c.Way == pb.Credential_OTHER_DEVICE:
+		add(tx, c, req.Replaces)
+	default:
+		if len(listed(tx)) == 0 {
+			setConfirmed(tx) // They can go on to add more.
 		}
+		replace(tx, c, req.Replaces)
+		noteNumber(tx, req.Proved)
 	}
-	add(tx, c, req.Replaces)
 	return resp, nil
+}
+
+// replace adds a credential, and ends what the earlier one of its kind has begun.
+func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
+	endConfirmations(tx)
+	if !several(c.Way) {
+		endWaitsWith(tx, c.Way)
+	}
+	if c.Way == pb.Credential_PHONE {
+		dropNewNumber(tx)
+	}
+	add(tx, c, replaces)
 }
 
 // fits returns an error if the user cannot have a credential.
@@ -153,6 +175,10 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 	before := canSignIn(tx, named)
 	for _, c := range listed(tx) {
 		if c.Id == req.Id {
+			if own := user.Credentials.Edit(tx); c.Way == pb.Credential_PHONE && !numberConfirmed(tx) {
+				own.NumberRemovedAt = tx.Now().UnixMilli()
+				user.Credentials.Put(tx, own)
+			}
 			drop(tx, c)
 			endConfirmations(tx)
 			endWaitsWith(tx, c.Way)

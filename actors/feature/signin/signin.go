@@ -3,9 +3,9 @@
 //
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
 // to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
-// device may do afterwards, credentials.go changes the ways to sign in, and reset.go is the way back
-// without the second password. reminders.go asks about each new device a second time, and strangers.go
-// takes from a thief what they have gained.
+// device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
+// reset.go is the way back without the second password. reminders.go asks about each new device a second
+// time, and strangers.go takes from a thief what they have gained.
 package signin
 
 import (
@@ -54,6 +54,8 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(askReset),
 	entity.Command(setReset),
 	entity.Command(endReset),
+	entity.Command(stopNewNumber),
+	entity.Command(takeNewNumber),
 
 	entity.Query(log),
 }}

@@ -89,6 +89,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	}
 	forgetFormer(tx)
 	remember(tx, device)
+	noteNumber(tx, req.First)
 }
 
 // endWaiting makes room for one more device that waits. Those that have not connected since their wait count, too.
@@ -151,10 +152,11 @@ func requireConfirmed(v entity.Viewer) error {
 }
 
 func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginResponse, error) {
-	err := requireTrusted(tx)
+	err, twoSteps := requireTrusted(tx), user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil
+	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Way == pb.Credential_PHONE
 	switch {
 	case err != nil:
-	case user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil:
+	case twoSteps && !onlyNumber:
 		err = second(tx, req.Proved)
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
 		err = spend(tx, req.Proved)
@@ -164,7 +166,9 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	if err != nil {
 		return nil, err
 	}
-	setConfirmed(tx)
+	if noteNumber(tx, req.Proved); !onlyNumber {
+		setConfirmed(tx)
+	}
 	return &pb.ConfirmLoginResponse{}, nil
 }
 
@@ -243,7 +247,7 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
-			known.Delete(tx, key)
+			forget(tx, key)
 		}
 	}
 	return nil

@@ -1,13 +1,13 @@
 // What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
-// unusual sign-in, a reset of their second password.
+// unusual sign-in, a reset of their second password, a new number that waits.
 
 import { installation, knock, renews } from '../api/door.ts';
 import { call } from '../api/link.ts';
-import type { UnusualSignIn } from '../api/types.gen.ts';
+import type { CredentialItem, UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
-import { add, confirmed, failed } from './changes.ts';
+import { add, confirmed, failed, stopNewNumber } from './changes.ts';
 import { linkIn, newcomer } from './own.ts';
 import { fromProvider } from './proofs.ts';
 import { inSheet } from './step.tsx';
@@ -22,10 +22,11 @@ export function attend() {
   if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
-  else void call('Credentials.List', {}).then(({ unusual = [], reset_at }) => { // What the device has kept may be settled.
+  else void call('Credentials.List', {}).then(({ unusual = [], reset_at, new_number }) => { // What the device has kept may be settled.
     const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
     if (stranger) warn(stranger);
     else if (news(reset_at)) warnOfReset(reset_at!);
+    else if (news(new_number?.added_at)) warnOfNumber(new_number!);
   }, () => {});
 }
 
@@ -65,4 +66,9 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
 const warnOfReset = (at: number) => inSheet({
   title: say.resetBegun, says: say.resetWarning(moment(at)),
   main: [say.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'], others: [[say.itWasMe, closeSheet]],
+});
+
+const warnOfNumber = ({ label, added_at }: CredentialItem) => inSheet({
+  title: say.numberChanges, says: say.numberChangesSays(label!, moment(added_at!)),
+  main: [say.stopChange, stopNewNumber, 'bad'], others: [[say.itWasMe, closeSheet]],
 });

@@ -61,6 +61,24 @@ export async function set(way: Way) {
   });
 }
 
+/** changeNumber asks for a code to the old number before that to the new one. Whoever has lost the old one has to wait. */
+export const changeNumber = () => void knock('Credentials.List', {}).then(({ credentials = [], number_confirmed, trusted_at }) => {
+  const old = credentials.find((c) => c.way === 'PHONE');
+  const askNew = (number_lost?: boolean) => inSheet({
+    title: say.newNumber, says: number_lost ? say.numberLostSays : say.addressSays, fields: [[say.newNumber, 'name']],
+    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => add({ proof, number_lost }))],
+  });
+  const onward = () => confirmed(askNew);
+  if (!old || number_confirmed || trusted_at) return onward();
+  const lost: Button = [say.numberLost, () => (credentials.length > 1 ? confirmed(() => askNew(true)) : askNew(true)), 'plain'];
+  return inSheet({
+    title: say.oldNumber, says: `${say.oldNumberSays(old.label!)} ${say.typeItWhole}`, fields: [[say.oldNumber, 'name']], others: [lost],
+    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => knock('Credentials.Confirm', { proof, number: true, installation: installation() }).then(onward), [lost])],
+  });
+}).catch(failed);
+
+export const stopNewNumber = () => knock('Credentials.StopNewNumber', {}).then(closeSheet);
+
 /** offerSignOut follows a new password, which people often set because somebody else knows the old one. */
 async function offerSignOut() {
   const { devices = [] } = await knock('Devices.List', {});

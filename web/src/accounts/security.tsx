@@ -7,7 +7,7 @@ import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows } from '../look/rows.tsx';
 import { brief, moment } from '../text/all.ts';
-import { confirmed, remove, set, type Way } from './changes.ts';
+import { changeNumber, confirmed, failed, remove, set, stopNewNumber, type Way } from './changes.ts';
 import { own } from './own.ts';
 import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { say } from './words.ts';
@@ -20,16 +20,19 @@ export function Security() {
 function Credentials() {
   const { mail, sms } = ways.value!;
   const all = (way: Way) => own.value.credentials?.filter((c) => c.way === way) ?? [];
-  const one = (way: Way, offered?: boolean) => (offered || all(way)[0]) && <Row name={say.ways[way]} has={all(way)[0]} change={offered ? () => set(way) : undefined} />;
+  const one = (way: Way, offered?: boolean) => (offered || all(way)[0]) && <Row name={say.ways[way]} has={all(way)[0]} change={offered ? () => (way === 'PHONE' ? changeNumber() : confirmed(() => set(way))) : undefined} />;
+  const next = own.value.new_number;
   return (
     <>
       <p class="soft">{say.securitySays}</p>
       <h2>{say.waysToSignIn}</h2>
       <Rows>
-        {one('MAIL', mail)}{one('PHONE', sms)}{one('PASSWORD', true)}
+        {one('MAIL', mail)}{one('PHONE', sms)}
+        {next && <li><Name name={say.newNumber} hint={`${next.label} · ${say.from(moment(next.added_at!))}`} /><button class="button little" disabled={!open.value} onClick={() => stopNewNumber().catch(failed)}>{say.stop}<span class="sr"> {say.newNumber}</span></button></li>}
+        {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => <Row key={c.id} name={say.ways[c.way as Way]} has={c} />)}
-        {hasPasskeys() && <Row name={say.newPasskey} hint={say.passkeySays} change={() => set('PASSKEY')} />}
-        {providers().filter((p) => !all('PROVIDER').some((c) => c.label === p.title)).map((p) => <Row key={p.provider} name={p.title!} change={() => toProvider(p.provider, 'Credentials.Add')} />)}
+        {hasPasskeys() && <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />}
+        {providers().filter((p) => !all('PROVIDER').some((c) => c.label === p.title)).map((p) => <Row key={p.provider} name={p.title!} change={() => confirmed(() => toProvider(p.provider, 'Credentials.Add'))} />)}
       </Rows>
       <h2>{say.twoSteps}</h2>
       <Rows>{one('SECOND_PASSWORD', true)}{all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}</Rows>
@@ -42,7 +45,7 @@ function Row({ name, hint, has, change }: { name: string; hint?: string; has?: C
   return (
     <li>
       <Name name={name} hint={has ? has.label || say.since(brief(has.added_at!)) : hint} />
-      {change && <button class="button little" disabled={!open.value} onClick={() => confirmed(change)}>{has ? say.change : say.add}<span class="sr"> {name}</span></button>}
+      {change && <button class="button little" disabled={!open.value} onClick={change}>{has ? say.change : say.add}<span class="sr"> {name}</span></button>}
       {has && <button class="icon" disabled={!open.value} aria-label={`${say.remove} ${name}`} onClick={() => confirmed(() => remove(has))}><Icon name="bin" /></button>}
     </li>
   );

@@ -463,7 +463,10 @@ export interface Methods {
    * with any credential.
    */
   'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
-  /** Add adds what a proof proves. An address or a number replaces the earlier one, which is then free. */
+  /**
+   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
+   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week.
+   */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
@@ -477,6 +480,8 @@ export interface Methods {
   'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
   /** SetReset begins or stops the wait after which the second password is removed. */
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
+  /** StopNewNumber stops the wait after which a new phone number replaces the old one. */
+  'Credentials.StopNewNumber': [StopNewNumberRequest, StopNewNumberResponse];
   /** Log returns what has happened to the account, the latest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   /** Get returns the texts that people accept on this server. */
@@ -3363,6 +3368,79 @@ export interface PersonUnblocked {
   user_id?: string;
 }
 
+export type CredentialWay =
+  | 'WAY_UNSPECIFIED'
+  /** A code that is sent to an address. */
+  | 'MAIL'
+  /** A code that is sent to a number, or a call. */
+  | 'PHONE'
+  | 'PASSWORD'
+  | 'PASSKEY'
+  /** An account of another service (OpenID Connect). */
+  | 'PROVIDER'
+  /** A device that is signed in has approved a link. */
+  | 'OTHER_DEVICE'
+  /** It is asked for after all other ways except a passkey. */
+  | 'SECOND_PASSWORD'
+  /** A code to this address removes the second password. It signs nobody in. */
+  | 'RECOVERY_MAIL';
+
+export type SecurityEntryWhat =
+  | 'WHAT_UNSPECIFIED'
+  /** detail: the device. */
+  | 'SIGNED_IN'
+  /** detail: the device; empty: all others. */
+  | 'SIGNED_OUT'
+  /** A refresh token was used twice, so its device was signed out. */
+  | 'TOKEN_REUSED'
+  | 'CREDENTIAL_ADDED'
+  | 'CREDENTIAL_REMOVED'
+  /** Of the second password, or of a phone number that was lost. */
+  | 'RESET_ASKED'
+  | 'RESET_STOPPED'
+  /** detail: the earlier one. */
+  | 'USERNAME_CHANGED'
+  /** A server key has called a method in their name in this hour. detail: the method. */
+  | 'APP_ACTED'
+  /** detail: the reason. */
+  | 'SUSPENDED'
+  | 'REINSTATED'
+  | 'AGE_CORRECTED';
+
+/** A Doubt is a reason why a sign-in is unusual. */
+export type SecurityEntryDoubt =
+  | 'DOUBT_UNSPECIFIED'
+  | 'NEW_DEVICE'
+  | 'NEW_NETWORK'
+  | 'AFTER_WRONG_TRIES'
+  | 'AFTER_LONG_ABSENCE'
+  | 'MANY_AT_ONCE'
+  /** No plane would have got there since an earlier sign-in. */
+  | 'IMPOSSIBLE_TRAVEL'
+  /** The address belongs to rented servers, a VPN or Tor. */
+  | 'DATA_CENTRE'
+  /** The carrier says that the number has lately moved to another card. */
+  | 'NEW_SIM_CARD';
+
+/**
+ * A SecurityEntry is a line in the log that people read to see whether somebody else uses their
+ * account.
+ */
+export interface SecurityEntry {
+  what?: SecurityEntryWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  detail?: string;
+  way?: CredentialWay;
+  /** Of a sign-in, without the end of the address: "203.0.113.0/24". */
+  network?: string;
+  doubts?: SecurityEntryDoubt[];
+  /** The name of the key that has done it, if one has. */
+  server_key?: string;
+  /** Where the network is, if the server knows: "Leeds, GB". */
+  city?: string;
+}
+
 /** ChangeProfileRequest changes only the fields that are set. */
 export interface ChangeProfileRequest {
   request_id?: string;
@@ -3499,78 +3577,6 @@ export interface ReactionsNow {
   /** Seq of the message. */
   seq?: number;
   counts?: ReactionCount[];
-}
-
-export type CredentialWay =
-  | 'WAY_UNSPECIFIED'
-  /** A code that is sent to an address. */
-  | 'MAIL'
-  /** A code that is sent to a number, or a call. */
-  | 'PHONE'
-  | 'PASSWORD'
-  | 'PASSKEY'
-  /** An account of another service (OpenID Connect). */
-  | 'PROVIDER'
-  /** A device that is signed in has approved a link. */
-  | 'OTHER_DEVICE'
-  /** It is asked for after all other ways except a passkey. */
-  | 'SECOND_PASSWORD'
-  /** A code to this address removes the second password. It signs nobody in. */
-  | 'RECOVERY_MAIL';
-
-export type SecurityEntryWhat =
-  | 'WHAT_UNSPECIFIED'
-  /** detail: the device. */
-  | 'SIGNED_IN'
-  /** detail: the device; empty: all others. */
-  | 'SIGNED_OUT'
-  /** A refresh token was used twice, so its device was signed out. */
-  | 'TOKEN_REUSED'
-  | 'CREDENTIAL_ADDED'
-  | 'CREDENTIAL_REMOVED'
-  | 'RESET_ASKED'
-  | 'RESET_STOPPED'
-  /** detail: the earlier one. */
-  | 'USERNAME_CHANGED'
-  /** A server key has called a method in their name in this hour. detail: the method. */
-  | 'APP_ACTED'
-  /** detail: the reason. */
-  | 'SUSPENDED'
-  | 'REINSTATED'
-  | 'AGE_CORRECTED';
-
-/** A Doubt is a reason why a sign-in is unusual. */
-export type SecurityEntryDoubt =
-  | 'DOUBT_UNSPECIFIED'
-  | 'NEW_DEVICE'
-  | 'NEW_NETWORK'
-  | 'AFTER_WRONG_TRIES'
-  | 'AFTER_LONG_ABSENCE'
-  | 'MANY_AT_ONCE'
-  /** No plane would have got there since an earlier sign-in. */
-  | 'IMPOSSIBLE_TRAVEL'
-  /** The address belongs to rented servers, a VPN or Tor. */
-  | 'DATA_CENTRE'
-  /** The carrier says that the number has lately moved to another card. */
-  | 'NEW_SIM_CARD';
-
-/**
- * A SecurityEntry is a line in the log that people read to see whether somebody else uses their
- * account.
- */
-export interface SecurityEntry {
-  what?: SecurityEntryWhat;
-  /** Unix milliseconds. */
-  at?: number;
-  detail?: string;
-  way?: CredentialWay;
-  /** Of a sign-in, without the end of the address: "203.0.113.0/24". */
-  network?: string;
-  doubts?: SecurityEntryDoubt[];
-  /** The name of the key that has done it, if one has. */
-  server_key?: string;
-  /** Where the network is, if the server knows: "Leeds, GB". */
-  city?: string;
 }
 
 /** An Installation is the app that signs in. */
@@ -3767,6 +3773,10 @@ export interface ListCredentialsResponse {
   reset_at?: number;
   /** Of other devices, until they are recognized or signed out from here. */
   unusual?: UnusualSignIn[];
+  /** This device has lately had a code for the phone number, so it can change it. */
+  number_confirmed?: boolean;
+  /** It waits, because there was no code for the old one. added_at is the end. */
+  new_number?: CredentialItem;
 }
 
 export interface CredentialItem {
@@ -3791,6 +3801,8 @@ export interface ConfirmIdentityRequest {
   proof?: Proof;
   /** That has got the challenge from SignIn. */
   installation?: Installation;
+  /** The proof is a code for the phone number, which they want to change. It does not replace a second factor. */
+  number?: boolean;
 }
 
 export type ConfirmIdentityResponse = Record<string, never>;
@@ -3805,6 +3817,11 @@ export interface AddCredentialRequest {
   verified?: string;
   /** That has got the challenge from SignIn. */
   installation?: Installation;
+  /**
+   * They cannot get a code for their old phone number. Then the new one waits, all their devices are told, and
+   * each can stop it. If the old number is their only credential, this needs no confirmation.
+   */
+  number_lost?: boolean;
 }
 
 export type AddCredentialResponse = Record<string, never>;
@@ -3870,6 +3887,12 @@ export interface SetResetRequest {
 }
 
 export type SetResetResponse = Record<string, never>;
+
+export interface StopNewNumberRequest {
+  request_id?: string;
+}
+
+export type StopNewNumberResponse = Record<string, never>;
 
 export interface SecurityLogRequest {
   cursor?: string;

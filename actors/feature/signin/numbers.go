@@ -1,0 +1,113 @@
+package signin
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// A change of the phone number needs a code for both. Whoever has lost the old one waits instead. Removing
+// a number needs neither, because a thief may have it; but then the next one waits.
+
+var numberDelay = entity.NewSpan("new_number_delay", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
+	About: "is how long somebody waits for a new phone number who cannot get a code for the old one. Meanwhile any of their devices can stop it. 7 d, like second_password_reset."})
+
+var newNumbers = entity.OneRow[pb.NewNumber]()
+
+// numberConfirmed reports whether the caller has lately had a code for the user's number.
+func numberConfirmed(v entity.Viewer) bool {
+	number := user.Credential(v, pb.Credential_PHONE)
+	device, _ := known.Get(v, thisDevice(v))
+	at := device.GetNumberConfirmedAt()
+	return number != nil && (v.Caller().Key() != "" || at >= number.AddedAt && within(v, at, confirmedFor))
+}
+
+// noteNumber notes a proof for a credential of the user, if that is their number.
+func noteNumber(tx *entity.Tx, p *pb.Proved) {
+	if device := known.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
+		device.NumberConfirmedAt = tx.Now().UnixMilli()
+		remember(tx, device)
+	}
+}
+
+// numberWaits reports whether the credential of a request is a number that has to wait. It returns an error
+// if the caller has to get a code for the old one first.
+func numberWaits(tx *entity.Tx, req *pb.KeepCredentialRequest) (bool, error) {
+	switch {
+	case req.Proved.Credential.Way != pb.Credential_PHONE || tx.Caller().Key() != "" || numberConfirmed(tx):
+		return false, nil
+	case user.Credential(tx, pb.Credential_PHONE) == nil:
+		return within(tx, user.Credentials.Edit(tx).NumberRemovedAt, numberDelay.Of(tx)), nil
+	case !req.NumberLost:
+		return false, entity.Errorf(entity.Denied, "confirm your old number with a code first, or say that you have lost it")
+	}
+	return true, nil
+}
+
+// onlyWayLost reports whether a request replaces a lost number, without which nothing can be confirmed.
+func onlyWayLost(tx *entity.Tx, req *pb.KeepCredentialRequest) bool {
+	all := listed(tx)
+	return req.NumberLost && req.Proved.Credential.Way == pb.Credential_PHONE && len(all) == 1 && all[0].Way == pb.Credential_PHONE && !numberConfirmed(tx)
+}
+
+// beginNewNumber begins the wait, also if another number was waiting.
+func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
+	end, _ := tx.WaitUntil(tx.Latest().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
+	c := req.Proved.Credential.CloneVT()
+	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device
+	newNumbers.Put(tx, &pb.NewNumber{Credential: c, Replaces: req.Replaces})
+	remember(tx, known.Edit(tx, thisDevice(tx))) // So that forget finds it, also with a token of the app.
+	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
+}
+
+// forget forgets a device that the owner has signed out. A new number for which it has asked goes with it.
+func forget(tx *entity.Tx, key pb.KnownDeviceKey) {
+	known.Delete(tx, key)
+	if row, ok := newNumbers.Get(tx); ok && row.Credential.AddedBy == key.Device {
+		dropNewNumber(tx)
+	}
+}
+
+func stopNewNumber(tx *entity.Tx, _ *pb.StopNewNumberRequest) (*pb.StopNewNumberResponse, error) {
+	if err := requireTrusted(tx); err != nil {
+		return nil, err
+	}
+	dropNewNumber(tx)
+	return &pb.StopNewNumberResponse{}, nil
+}
+
+func dropNewNumber(tx *entity.Tx) {
+	if newNumbers.Has(tx) {
+		newNumbers.Delete(tx)
+		tx.CancelTold(nil, &pb.TakeNewNumberRequest{})
+		changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_STOPPED)
+	}
+}
+
+// takeNewNumber may run early. If another account has got the number meanwhile, the old one stays: otherwise
+// the user would lose both.
+func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumberResponse, error) {
+	resp, row := &pb.TakeNewNumberResponse{}, newNumbers.Edit(tx)
+	if row.Credential == nil {
+		return resp, nil
+	}
+	if end, over := tx.WaitUntil(time.UnixMilli(row.Credential.AddedAt), numberDelay.Of(tx), req); !over {
+		row.Credential.AddedAt = end.UnixMilli()
+		newNumbers.Put(tx, row)
+		return resp, nil
+	}
+	held, err := entity.Ask[*pb.NameHolderResponse](tx, &pb.NameHolderRequest{Name: row.Credential.Name})
+	switch {
+	case err != nil:
+		return nil, entity.Errorf(entity.Overloaded, "it is not known who has the number: %s", err)
+	case held.UserId != "" && held.UserId != row.Replaces || held.BarredUntil != 0:
+		dropNewNumber(tx)
+	default:
+		newNumbers.Delete(tx)
+		row.Credential.AddedBy = ""
+		replace(tx, row.Credential, row.Replaces)
+	}
+	return resp, nil
+}

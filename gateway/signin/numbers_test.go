@@ -1,0 +1,101 @@
+package signin
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const newNumber = "+447700900456"
+
+func (a *app) hasNumber(want string) {
+	a.t.Helper()
+	got := ""
+	for _, c := range a.list().Credentials {
+		if c.Way == pb.Credential_PHONE {
+			got = c.Label
+		}
+	}
+	if got != want {
+		a.t.Fatalf("the number is %q, want %q", got, want)
+	}
+}
+
+func TestANewNumberNeedsBothCodesAndTheSecondFactor(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annNumber)
+	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	w.pass(time.Hour)
+	add, second := &pb.AddCredentialRequest{Proof: ann.code(newNumber)}, &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}}
+	ann.do(second)
+	ann.refused(add, entity.Denied)
+	ann.refused(&pb.ConfirmIdentityRequest{Proof: add.Proof, Number: true}, entity.Denied)
+
+	w.pass(time.Hour)
+	add.Proof = ann.code(newNumber)
+	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber), Number: true})
+	ann.refused(add, entity.Denied)
+	ann.refused(&pb.AddCredentialRequest{Proof: add.Proof, NumberLost: true}, entity.Denied)
+	ann.do(second)
+	ann.do(add)
+	ann.hasNumber("+44…56")
+}
+
+func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
+	for name, stop := range map[string]func(ann, laptop *app){
+		"":                               nil,
+		"unless another device says no":  func(_, laptop *app) { laptop.do(&pb.StopNewNumberRequest{}) },
+		"unless the device is ended":     func(ann, laptop *app) { laptop.signOut(ann) },
+		"unless the device is disowned":  func(ann, laptop *app) { laptop.disowns(ann) },
+		"unless another account gets it": func(ann, _ *app) { ann.app().signIn(newNumber) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			laptop, ann := w.app().signIn(annNumber), w.app().signIn(annNumber)
+			w.pass(time.Hour)
+			ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
+			w.pass(7*day - time.Hour)
+			if laptop.hasNumber("+44…23"); laptop.list().NewNumber.GetLabel() != "+44…56" {
+				t.Error("the other device does not see the change")
+			}
+			want := "+44…56"
+			if stop != nil {
+				stop(ann, laptop)
+				want = "+44…23"
+			}
+			w.pass(time.Hour)
+			if laptop.hasNumber(want); laptop.list().NewNumber != nil {
+				t.Error("a number still waits")
+			}
+			w.app().signIn(newNumber).inside(laptop, stop == nil)
+		})
+	}
+}
+
+func TestALostNumberIsNoWayAroundTheOtherChecks(t *testing.T) {
+	w := newWorld(t)
+	ann, eve := w.app().signIn(annNumber), w.stranger(1).signIn(annNumber)
+	w.pass(time.Hour)
+	lost := func(a *app) *pb.AddCredentialRequest {
+		return &pb.AddCredentialRequest{Proof: a.code(newNumber), NumberLost: true}
+	}
+	req := lost(eve)
+	eve.refused(req, entity.Denied) // It waits.
+	eve.tokens = ann.tokens
+	eve.refused(req, entity.Denied) // It has only a token.
+	ann.refused(&pb.AddCredentialRequest{Proof: ann.code("eve@example.org"), NumberLost: true}, entity.Denied)
+
+	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
+	w.pass(time.Hour)
+	req = lost(ann)
+	ann.refused(req, entity.Denied) // She can confirm with her address.
+	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annMail)})
+	ann.do(&pb.RemoveCredentialRequest{Id: 1})
+	ann.do(&pb.AddCredentialRequest{Proof: req.Proof})
+	ann.hasNumber("")
+	w.pass(7 * day)
+	ann.hasNumber("+44…56")
+}
