@@ -171,6 +171,7 @@ type Ticket struct {
 	UserId        string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,6,opt,name=rotations,proto3" json:"rotations,omitempty"`
 	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"` // They depend on the use.
+	LongCode      bool                   `protobuf:"varint,8,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,6 +255,13 @@ func (x *Ticket) GetNotes() []string {
 	return nil
 }
 
+func (x *Ticket) GetLongCode() bool {
+	if x != nil {
+		return x.LongCode
+	}
+	return false
+}
+
 type BeginAttemptRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -323,8 +331,11 @@ func (x *BeginAttemptRequest) GetKnown() bool {
 }
 
 type BeginAttemptResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AgainIn       uint32                 `protobuf:"varint,1,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	AgainIn uint32                 `protobuf:"varint,1,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`
+	// The short codes of the day are used up. This is the id of a long one: that of the request, or of an
+	// earlier one, whose code was sent already.
+	LongId        uint64 `protobuf:"fixed64,2,opt,name=long_id,json=longId,proto3" json:"long_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,6 +373,13 @@ func (*BeginAttemptResponse) Descriptor() ([]byte, []int) {
 func (x *BeginAttemptResponse) GetAgainIn() uint32 {
 	if x != nil {
 		return x.AgainIn
+	}
+	return 0
+}
+
+func (x *BeginAttemptResponse) GetLongId() uint64 {
+	if x != nil {
+		return x.LongId
 	}
 	return 0
 }
@@ -2553,6 +2571,7 @@ type Attempts_Attempt struct {
 	Known         bool                   `protobuf:"varint,4,opt,name=known,proto3" json:"known,omitempty"`
 	WrongTries    uint32                 `protobuf:"varint,5,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"`
 	Answered      bool                   `protobuf:"varint,6,opt,name=answered,proto3" json:"answered,omitempty"`
+	LongCode      bool                   `protobuf:"varint,7,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2629,6 +2648,13 @@ func (x *Attempts_Attempt) GetAnswered() bool {
 	return false
 }
 
+func (x *Attempts_Attempt) GetLongCode() bool {
+	if x != nil {
+		return x.LongCode
+	}
+	return false
+}
+
 var File_actors_feature_signin_logins_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_logins_proto_rawDesc = "" +
@@ -2642,7 +2668,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vwrong_tries\x18\x03 \x01(\rR\n" +
 	"wrongTries\x12 \n" +
 	"\fnew_sim_card\x18\x04 \x01(\bR\n" +
-	"newSimCard\"\xe1\x02\n" +
+	"newSimCard\"\xfe\x02\n" +
 	"\x06Ticket\x12%\n" +
 	"\x03use\x18\x01 \x01(\x0e2\x13.kith.v1.Ticket.UseR\x03use\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x14\n" +
@@ -2650,7 +2676,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06proves\x18\x04 \x01(\v2\x0f.kith.v1.ProvedR\x06proves\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x1c\n" +
 	"\trotations\x18\x06 \x01(\x04R\trotations\x12\x14\n" +
-	"\x05notes\x18\a \x03(\tR\x05notes\"\x8b\x01\n" +
+	"\x05notes\x18\a \x03(\tR\x05notes\x12\x1b\n" +
+	"\tlong_code\x18\b \x01(\bR\blongCode\"\x8b\x01\n" +
 	"\x03Use\x12\x13\n" +
 	"\x0fUSE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04CODE\x10\x01\x12\v\n" +
@@ -2667,9 +2694,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\x12)\n" +
 	"\x03way\x18\x03 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
-	"\x05known\x18\x04 \x01(\bR\x05known\"1\n" +
+	"\x05known\x18\x04 \x01(\bR\x05known\"J\n" +
 	"\x14BeginAttemptResponse\x12\x19\n" +
-	"\bagain_in\x18\x01 \x01(\rR\aagainIn\"J\n" +
+	"\bagain_in\x18\x01 \x01(\rR\aagainIn\x12\x17\n" +
+	"\along_id\x18\x02 \x01(\x06R\x06longId\"J\n" +
 	"\x0eTryCodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\x12\x14\n" +
@@ -2768,10 +2796,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0fEndResetRequest\"\x12\n" +
 	"\x10EndResetResponse\"\x16\n" +
 	"\x14TakeNewNumberRequest\"\x17\n" +
-	"\x15TakeNewNumberResponse\"\xb6\x02\n" +
+	"\x15TakeNewNumberResponse\"\xd3\x02\n" +
 	"\bAttempts\x125\n" +
 	"\battempts\x18\x01 \x03(\v2\x19.kith.v1.Attempts.AttemptR\battempts\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\x94\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\xb1\x01\n" +
 	"\aAttempt\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\x06R\x06device\x12\x0e\n" +
@@ -2779,7 +2807,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x05known\x18\x04 \x01(\bR\x05known\x12\x1f\n" +
 	"\vwrong_tries\x18\x05 \x01(\rR\n" +
 	"wrongTries\x12\x1a\n" +
-	"\banswered\x18\x06 \x01(\bR\banswered:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
+	"\banswered\x18\x06 \x01(\bR\banswered\x12\x1b\n" +
+	"\tlong_code\x18\a \x01(\bR\blongCode:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x8a\x01\n" +

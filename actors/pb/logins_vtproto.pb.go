@@ -51,6 +51,7 @@ func (m *Ticket) CloneVT() *Ticket {
 	r.Proves = m.Proves.CloneVT()
 	r.UserId = m.UserId
 	r.Rotations = m.Rotations
+	r.LongCode = m.LongCode
 	if rhs := m.Notes; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -93,6 +94,7 @@ func (m *BeginAttemptResponse) CloneVT() *BeginAttemptResponse {
 	}
 	r := new(BeginAttemptResponse)
 	r.AgainIn = m.AgainIn
+	r.LongId = m.LongId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -770,6 +772,7 @@ func (m *Attempts_Attempt) CloneVT() *Attempts_Attempt {
 	r.Known = m.Known
 	r.WrongTries = m.WrongTries
 	r.Answered = m.Answered
+	r.LongCode = m.LongCode
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1002,6 +1005,16 @@ func (m *Ticket) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LongCode {
+		i--
+		if m.LongCode {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
 	if len(m.Notes) > 0 {
 		for iNdEx := len(m.Notes) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Notes[iNdEx])
@@ -1143,6 +1156,12 @@ func (m *BeginAttemptResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LongId != 0 {
+		i -= 8
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.LongId))
+		i--
+		dAtA[i] = 0x11
 	}
 	if m.AgainIn != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AgainIn))
@@ -2858,6 +2877,16 @@ func (m *Attempts_Attempt) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LongCode {
+		i--
+		if m.LongCode {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Answered {
 		i--
 		if m.Answered {
@@ -3303,6 +3332,9 @@ func (m *Ticket) SizeVT() (n int) {
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.LongCode {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3338,6 +3370,9 @@ func (m *BeginAttemptResponse) SizeVT() (n int) {
 	_ = l
 	if m.AgainIn != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.AgainIn))
+	}
+	if m.LongId != 0 {
+		n += 9
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3936,6 +3971,9 @@ func (m *Attempts_Attempt) SizeVT() (n int) {
 	if m.Answered {
 		n += 2
 	}
+	if m.LongCode {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4432,6 +4470,26 @@ func (m *Ticket) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Notes = append(m.Notes, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LongCode", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.LongCode = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4634,6 +4692,16 @@ func (m *BeginAttemptResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 2:
+			if wireType != 1 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LongId", wireType)
+			}
+			m.LongId = 0
+			if (iNdEx + 8) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LongId = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			iNdEx += 8
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -8106,6 +8174,26 @@ func (m *Attempts_Attempt) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Answered = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LongCode", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.LongCode = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -505,11 +505,14 @@ func (x *SendCodeRequest) GetTicket() string {
 }
 
 type SendCodeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Challenge     string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds.
-	AgainIn       uint32                 `protobuf:"varint,3,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`       // Seconds until this device can have another code.
-	Caller        string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                         // How the calling number begins.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Challenge string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"`
+	ExpiresIn uint32                 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds.
+	AgainIn   uint32                 `protobuf:"varint,3,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`       // Seconds until this device can have another code.
+	Caller    string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                         // How the calling number begins.
+	// Too many codes were asked for today. This one has 16 digits, and is never a call. It may have been sent
+	// up to six hours ago.
+	LongCode      bool `protobuf:"varint,5,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -570,6 +573,13 @@ func (x *SendCodeResponse) GetCaller() string {
 		return x.Caller
 	}
 	return ""
+}
+
+func (x *SendCodeResponse) GetLongCode() bool {
+	if x != nil {
+		return x.LongCode
+	}
+	return false
 }
 
 type UsePasskeyRequest struct {
@@ -1405,13 +1415,14 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\bR\x04call\x12\x1a\n" +
 	"\blanguage\x18\x04 \x01(\tR\blanguage\x12\x16\n" +
-	"\x06ticket\x18\x05 \x01(\tR\x06ticket\"\x82\x01\n" +
+	"\x06ticket\x18\x05 \x01(\tR\x06ticket\"\x9f\x01\n" +
 	"\x10SendCodeResponse\x12\x1c\n" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x1d\n" +
 	"\n" +
 	"expires_in\x18\x02 \x01(\rR\texpiresIn\x12\x19\n" +
 	"\bagain_in\x18\x03 \x01(\rR\aagainIn\x12\x16\n" +
-	"\x06caller\x18\x04 \x01(\tR\x06caller\"N\n" +
+	"\x06caller\x18\x04 \x01(\tR\x06caller\x12\x1b\n" +
+	"\tlong_code\x18\x05 \x01(\bR\blongCode\"N\n" +
 	"\x11UsePasskeyRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"L\n" +
 	"\x12UsePasskeyResponse\x12\x1c\n" +

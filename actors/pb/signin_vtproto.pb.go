@@ -174,6 +174,7 @@ func (m *SendCodeResponse) CloneVT() *SendCodeResponse {
 	r.ExpiresIn = m.ExpiresIn
 	r.AgainIn = m.AgainIn
 	r.Caller = m.Caller
+	r.LongCode = m.LongCode
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -937,6 +938,16 @@ func (m *SendCodeResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LongCode {
+		i--
+		if m.LongCode {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
 	}
 	if len(m.Caller) > 0 {
 		i -= len(m.Caller)
@@ -1921,6 +1932,9 @@ func (m *SendCodeResponse) SizeVT() (n int) {
 	l = len(m.Caller)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.LongCode {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3522,6 +3536,26 @@ func (m *SendCodeResponse) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Caller = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LongCode", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.LongCode = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -61,7 +61,9 @@ func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
 		}
 		eve.refused(with(p), entity.Expired)
 	}
-	w.stranger(5).refused(&pb.SendCodeRequest{To: " ANN@Example.org"}, entity.Exhausted)
+	if !w.stranger(5).do(&pb.SendCodeRequest{To: " ANN@Example.org"}).(*pb.SendCodeResponse).LongCode {
+		t.Error("there is a sixth code that can be guessed")
+	}
 	ann.signIn(annMail).list()
 	w.pass(day)
 	w.app().signIn(annMail).inside(ann, true)
@@ -211,9 +213,53 @@ func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
 		w.stranger(i).code(annMail)
 	}
 	w.stranger(1).code(annNumber + "1")
-	for _, to := range []string{annMail, annNumber} {
-		laptop.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted)
-	}
+	laptop.refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 	ann.code(annNumber)
-	laptop.do(&pb.SendCodeRequest{To: annMail, Ticket: ticket})
+	for _, ticket := range []string{"", ticket} {
+		if got := laptop.do(&pb.SendCodeRequest{To: annMail, Ticket: ticket}).(*pb.SendCodeResponse).LongCode; got != (ticket == "") {
+			t.Errorf("with the ticket %q the code is long: %v", ticket, got)
+		}
+	}
+}
+
+func TestWhenStrangersHaveUsedUpTheCodesALongOneStillWorks(t *testing.T) {
+	w := newWorld(t)
+	ann, laptop := w.app().signIn(annNumber), w.app()
+	w.pass(day)
+	ask := func(a *app) *pb.Proof {
+		return &pb.Proof{Challenge: a.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse).Challenge}
+	}
+	for i := range 20 {
+		eve := w.stranger(i)
+		eve.refused(with(wrong(ask(eve))), entity.Denied)
+	}
+	w.pass(5 * time.Hour)
+	p, sent := ask(laptop), w.Mailbox.Codes()
+	if p.Answer = sent[0].Code; len(sent) != 1+5+1 || len(separators.Replace(p.Answer)) != 16 {
+		t.Fatalf("the number has got %v, want five more short codes and a long one", sent)
+	}
+	eve := w.stranger(1)
+	hers := ask(eve)
+	laptop.finish(with(p))
+	laptop.inside(ann, true)
+	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied) // No carrier was asked about the SIM card.
+	hers.Answer = p.Answer
+	eve.refused(with(hers), entity.Expired)
+	hers.Challenge = ask(eve).Challenge
+	eve.refused(with(hers), entity.Denied)
+	p.Answer = w.Mailbox.Codes()[0].Code
+	w.pass(6 * time.Hour)
+	p.Challenge = ask(laptop).Challenge
+	laptop.refused(with(p), entity.Denied)
+}
+
+func TestLongCodesAreFewToo(t *testing.T) {
+	w := newWorld(t, "codes_per_day", 1)
+	w.stranger(0).code(annNumber)
+	for i := range 6 {
+		eve := w.stranger(i)
+		sent := eve.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
+		eve.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: w.Mailbox.Codes()[0].Code}))
+	}
+	w.stranger(7).refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 }

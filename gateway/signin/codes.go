@@ -83,11 +83,21 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	if !v.sends(l.By) {
 		return nil, entity.Errorf(entity.Unsupported, "this server sends no codes by %s", l.By)
 	}
-	if resp.AgainIn, err = v.allow(t.Proves, req.Ticket, costs); err != nil {
+	begun, err := v.allow(t.Proves, req.Ticket, costs)
+	if err != nil {
 		return nil, err
 	}
-	l.Code = v.code(t)
-	got, err := v.deliver(l, req.Language)
+	sent := sentBefore(t.Proves, begun)
+	if resp.AgainIn = begun.AgainIn; begun.LongId != 0 {
+		t.Proves.Id, t.LongCode, resp.LongCode, l.long = begun.LongId, true, true, true
+		if l.By == byCall {
+			l.By, resp.Caller = bySMS, ""
+		}
+	}
+	var got receipt
+	if l.Code = v.code(t); !sent {
+		got, err = v.deliver(l, req.Language)
+	}
 	if err != nil { // The budgets stay spent: a service that answers too late may have sent it, and charges for it.
 		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
 		return nil, err
@@ -99,27 +109,33 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	return resp, nil
 }
 
-// allow counts a code against all limits, and returns the seconds until the next one. When strangers have
-// used up what all share, nothing is written any more, and known devices have a reserve.
-func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (again uint32, err error) {
+// sentBefore reports whether the attempt has joined an earlier long code.
+func sentBefore(p *pb.Proved, begun *pb.BeginAttemptResponse) bool {
+	return begun.LongId != 0 && begun.LongId != p.Id
+}
+
+// allow counts a code against all limits. When strangers have used up what all share, nothing is written any
+// more, and known devices have a reserve.
+func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAttemptResponse, error) {
 	if err := v.spend(v.newcomers()); err != nil {
-		return 0, err
+		return nil, err
 	}
 	device, known, err := v.asker(p.Credential, ticket)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	if err = v.spend(shared...); err != nil && known {
 		shared = []budget{shared[len(shared)-1].reserve()}
 		err = v.spend(shared...)
 	}
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	if again, err = v.begin(p.Credential.Name, p, device, known); err != nil {
+	begun, err := v.begin(p.Credential.Name, p, device, known)
+	if err != nil || sentBefore(p, begun) {
 		v.refund(shared...)
 	}
-	return again, err
+	return begun, err
 }
 
 // asker returns as which device a code is counted, and whether its account knows that one. All who have
@@ -137,15 +153,20 @@ func (v *visit) asker(c *pb.Credential, ticket string) (device string, known boo
 	return "of " + t.UserId, pb.FindCredential(at.GetCredentials(), pb.Credential_RECOVERY_MAIL, c.Name) != nil, err
 }
 
-// code returns the code of a challenge: a keyed hash of its name, its id, its device and its time.
+// code returns the code of a challenge: a keyed hash of its name, its id, its device and its time. A long
+// one is the same for all devices.
 func (v *visit) code(t *pb.Ticket) string {
+	if t.LongCode {
+		n := binary.BigEndian.Uint64(v.tickets.derive("long code", &pb.Ticket{Proves: t.Proves}))
+		return fmt.Sprintf("%04d %04d %04d %04d", n/1e12%1e4, n/1e8%1e4, n/1e4%1e4, n%1e4)
+	}
 	of := &pb.Ticket{Proves: t.Proves, Device: t.Device, Until: t.Until}
 	return fmt.Sprintf("%06d", binary.BigEndian.Uint64(v.tickets.derive("code", of))%1_000_000)
 }
 
 // checkCode says whether a code is right only after the guess was counted durably.
 func (v *visit) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
-	right := hmac.Equal([]byte(separators.Replace(answer)), []byte(v.code(t)))
+	right := hmac.Equal([]byte(separators.Replace(answer)), []byte(separators.Replace(v.code(t))))
 	tried, err := call[*pb.TryCodeResponse](v, v.as(""), &pb.TryCodeRequest{Name: t.Proves.Credential.Name, Id: t.Proves.Id, Right: right})
 	switch {
 	case err != nil:
@@ -159,10 +180,9 @@ func (v *visit) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
 	return t.Proves, nil
 }
 
-// begin counts an attempt at a name, and returns the seconds until the next one.
-func (v *visit) begin(name string, p *pb.Proved, device string, known bool) (uint32, error) {
-	begun, err := call[*pb.BeginAttemptResponse](v, entity.Caller{Tenant: v.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: known})
-	return begun.GetAgainIn(), err
+// begin counts an attempt at a name.
+func (v *visit) begin(name string, p *pb.Proved, device string, known bool) (*pb.BeginAttemptResponse, error) {
+	return call[*pb.BeginAttemptResponse](v, entity.Caller{Tenant: v.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: known})
 }
 
 // withdraw takes an attempt back, and returns how many others there were.

@@ -30,14 +30,28 @@ type letter struct {
 	Code   string `json:"code"`
 	Text   string `json:"text,omitempty"`
 	From   string `json:"from,omitempty"` // of a call
+	long   bool   // the code
 }
 
-// wordings have the subject and the text of a letter, by language. The arguments are the code and the
-// name of the server.
-var wordings = map[string][2]string{
-	"en": {"Your code for %[2]s", "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it."},
-	"ru": {"Ваш код для %[2]s", "%s — ваш код для %s. Он действует пять минут. Никому его не сообщайте."},
-	"zh": {"%[2]s 验证码", "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。"},
+// A wording has the texts of letters in one language. The arguments are the code and the name of the server.
+type wording struct{ subject, code, longCode string }
+
+var wordings = map[string]wording{
+	"en": {
+		subject:  "Your code for %[2]s",
+		code:     "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it.",
+		longCode: "%s is your code for %s. It is long because many were asked for today, and works once within six hours. Never share it.",
+	},
+	"ru": {
+		subject:  "Ваш код для %[2]s",
+		code:     "%s — ваш код для %s. Он действует пять минут. Никому его не сообщайте.",
+		longCode: "%s — ваш код для %s. Он длинный, потому что сегодня коды запрашивали много раз, и сработает один раз в течение шести часов. Никому его не сообщайте.",
+	},
+	"zh": {
+		subject:  "%[2]s 验证码",
+		code:     "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。",
+		longCode: "%s 是你在 %s 的验证码。今天请求次数过多，所以它比较长，六小时内可使用一次。请勿告诉任何人。",
+	},
 }
 
 // A receipt is what the webhook may answer.
@@ -48,15 +62,18 @@ type receipt struct {
 // deliver returns when a mail server or the webhook has taken a letter. No queue keeps it.
 func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 	words := cmp.Or(wordings[language], wordings["en"])
-	if l.Tenant = v.Name; l.By == byCall {
+	switch l.Tenant = v.Name; {
+	case l.By == byCall:
 		l.From = v.Phone.CallsFrom + l.Code
-	} else {
-		l.Text = fmt.Sprintf(words[1], l.Code, v.host())
+	case l.long:
+		l.Text = fmt.Sprintf(words.longCode, l.Code, v.host())
+	default:
+		l.Text = fmt.Sprintf(words.code, l.Code, v.host())
 	}
 	switch {
 	case l.By == byMail && v.Mail.Server != "":
 		return got, v.reach(v.mailing, func(ctx context.Context) error {
-			return v.Mail.send(ctx, l, fmt.Sprintf(words[0], l.Code, v.host()), v.host())
+			return v.Mail.send(ctx, l, fmt.Sprintf(words.subject, l.Code, v.host()), v.host())
 		})
 	case l.By != byMail && v.Phone.URL != "":
 		body, err := json.Marshal(map[string]any{"type": "code." + l.By, "timestamp": v.Node.Now().UTC(), "data": l})

@@ -304,6 +304,18 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.sees('+44…56');
 });
 
+withAccounts('when strangers have used up the codes of a number, a long one works', [...calls, 'policy.codes_per_day=1'], async ({ sms, device }) => {
+  const [stranger, ann] = [await device(), await device(phone)];
+  await stranger.enters({ 'Mail, phone, or username': '+447700900123' });
+  await sms.next();
+  await stranger.press('Send another code');
+  const { code } = await sms.next();
+  await ann.enters({ 'Mail, phone, or username': '+447700900123' });
+  await ann.looksAt('this one is long');
+  await ann.enters({ '16 digits': code });
+  await ann.namesHerself();
+});
+
 withAccounts('the link to a group still leads there after signing up', [], async ({ server, device }) => {
   const { conversation_id } = await server.call(server.token('bob', 'phone'), 'Groups.Create', { request_id: 'choir', name: 'Choir', join_rule: 'OPEN' });
   const ann = await device();

@@ -11,6 +11,9 @@ import (
 
 // All unknown devices share the attempts of a name, so that more devices are not more guesses. Each
 // known device has its own, so that a stranger cannot lock anybody out.
+//
+// When the shared codes are used up, unknown devices share a long one. Nobody can guess it, so its tries need no
+// limit that strangers could use up; and whoever has asked for it, only the owner has got it.
 
 var (
 	codesPerDay = entity.NewCount("codes_per_day", 5, entity.Setting[int]{Unit: "codes", Least: 1, Most: 100,
@@ -26,6 +29,10 @@ const (
 	maxTries = 5
 	// maxGuesses bounds the wrong passwords of an hour, and the wrong second passwords of a day.
 	maxGuesses = 10
+	// longCodeLife is how long all who ask get the same long code. 6 h: strangers cause four more a day.
+	longCodeLife = 6 * time.Hour
+	// maxLongCodes bounds those of a day. Only somebody who answers them can get more than four.
+	maxLongCodes = 6
 	// maxAttempts bounds the row of a name, whatever the number of its known devices.
 	maxAttempts = 500
 )
@@ -54,6 +61,9 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
 	counted, unanswered, last := 0, 0, int64(0)
 	for _, a := range row.Attempts {
+		if a.LongCode {
+			continue
+		}
 		if a.Known == req.Known && (!a.Known || a.Device == me) {
 			counted++
 		}
@@ -64,8 +74,10 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 		}
 	}
 	switch wait := after(unanswered, pause); {
+	case counted >= most && !req.Known && req.Way.Leads():
+		return beginLong(tx, row, req.Id)
 	case counted >= most || len(row.Attempts) >= maxAttempts:
-		return nil, entity.Errorf(entity.Exhausted, "there were too many attempts; try again later, or on a device on which you have signed in before")
+		return nil, errTooMany()
 	case within(tx, last, wait):
 		return nil, entity.Errorf(entity.Exhausted, "a code is on its way; you can ask for another one in %.0f seconds", time.UnixMilli(last).Add(wait).Sub(tx.Now()).Seconds())
 	}
@@ -73,6 +85,30 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	row.Until = tx.Now().Add(window).UnixMilli()
 	attempts.Put(tx, row)
 	return &pb.BeginAttemptResponse{AgainIn: uint32(after(unanswered+1, pause) / time.Second)}, nil
+}
+
+// beginLong returns the long code that is valid now, or begins one.
+func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResponse, error) {
+	sent := 0
+	for _, a := range row.Attempts {
+		if a.LongCode && !a.Answered && within(tx, a.At, longCodeLife) {
+			return &pb.BeginAttemptResponse{LongId: a.Id}, nil
+		}
+		if a.LongCode {
+			sent++
+		}
+	}
+	if sent >= maxLongCodes {
+		return nil, errTooMany()
+	}
+	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: id, At: tx.Now().UnixMilli(), LongCode: true})
+	row.Until = tx.Now().Add(day).UnixMilli()
+	attempts.Put(tx, row)
+	return &pb.BeginAttemptResponse{LongId: id}, nil
+}
+
+func errTooMany() error {
+	return entity.Errorf(entity.Exhausted, "there were too many attempts; try again later, or on a device on which you have signed in before")
 }
 
 // try does not refuse a wrong guess, because a refused command would not count it.
@@ -83,6 +119,11 @@ func try(tx *entity.Tx, req *pb.TryCodeRequest) (*pb.TryCodeResponse, error) {
 		return nil, entity.Errorf(entity.Expired, "this code does not work any more; ask for a new one")
 	case req.Right:
 		resp.First, row.Attempts[i].Answered = !row.Attempts[i].Answered, true
+		if row.Attempts[i].LongCode { // It is unusual, and no carrier was asked just now about a new SIM card.
+			resp.WrongTries = manyTries
+		}
+	case row.Attempts[i].LongCode:
+		return resp, nil
 	default:
 		row.Attempts[i].WrongTries++
 	}

@@ -21,15 +21,15 @@ export type Use = (proof: Proof) => unknown;
 
 /** byCode sends a code, and asks for it. */
 export async function byCode(show: Show, to: string, use: Use, others: Step['others'] = [], how: { call?: boolean; ticket?: string } = {}) {
-  const { challenge, caller } = await knock('SignIn.SendCode', { installation: installation(), to, ...how, language: language.value });
+  const { challenge, caller, long_code } = await knock('SignIn.SendCode', { installation: installation(), to, ...how, language: language.value });
   const { codes, call: calls } = ways.value ?? {};
   show({
-    title: say.enterCode, says: caller ? say.weCall(to, caller) : say.codeSent(to), fields: [[say.code, 'code']],
+    title: say.enterCode, says: caller ? say.weCall(to, caller) : (long_code ? say.longCodeSent : say.codeSent)(to), fields: [long_code ? [say.longCode, 'longCode'] : [say.code, 'code']],
     main: [t.continue, (answer) => use({ challenge, answer })],
     others: [
       codes && [say.showCodes, () => window.open(codes), 'plain'],
-      [say.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
-      calls && !caller && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
+      !long_code && [say.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
+      calls && !caller && !long_code && !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
       ...others,
     ],
   });

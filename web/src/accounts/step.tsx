@@ -12,6 +12,7 @@ import { say } from './words.ts';
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
   code: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', class: 'digits', required: true },
+  longCode: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', required: true },
   password: { type: 'password', autocomplete: 'current-password', required: true },
   newPassword: { type: 'password', autocomplete: 'new-password', minLength: 8, required: true },
   text: { type: 'text', autocomplete: 'off', required: true },

@@ -3658,6 +3658,11 @@ export interface SendCodeResponse {
   again_in?: number;
   /** How the calling number begins. */
   caller?: string;
+  /**
+   * Too many codes were asked for today. This one has 16 digits, and is never a call. It may have been sent
+   * up to six hours ago.
+   */
+  long_code?: boolean;
 }
 
 export interface UsePasskeyRequest {

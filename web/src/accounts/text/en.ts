@@ -22,6 +22,8 @@ export const en = {
   enterCode: 'Enter your code',
   code: 'Six digits',
   codeSent: (to: string) => `We have sent it to ${to}.`,
+  longCode: '16 digits',
+  longCodeSent: (to: string) => `Many codes were asked for today, so this one is long. We have sent it to ${to} just now, or within the last six hours.`,
   weCall: (to: string, from: string) => `We are calling ${to} from ${from}… Do not answer. Your code is the last six digits of that number.`,
   showCodes: 'Show the codes of this test server',
   sendCode: 'Send a code',

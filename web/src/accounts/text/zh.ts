@@ -24,6 +24,8 @@ export const zh: Words = {
   enterCode: '输入验证码',
   code: '六位数字',
   codeSent: (to) => `已发送至 ${to}。`,
+  longCode: '16 位数字',
+  longCodeSent: (to: string) => `今天请求验证码的次数过多，所以这个比较长。我们刚刚或在过去六小时内已将它发送到 ${to}。`,
   weCall: (to, from) => `正在用 ${from}… 呼叫 ${to}，无需接听。验证码是来电号码的后六位。`,
   showCodes: '查看测试服务器的验证码',
   sendCode: '发送验证码',
