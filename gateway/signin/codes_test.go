@@ -7,9 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"mime/quotedprintable"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/textproto"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -136,6 +139,35 @@ func (w *world) mailServer(talk func(net.Conn)) {
 		}
 	}()
 	w.configure(Config{Mail: Mail{Server: ln.Addr().String(), From: "codes@chat.example"}})
+}
+
+func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
+	w, mails := newWorld(t), make(chan string, 3)
+	w.mailServer(func(c net.Conn) {
+		smtp := textproto.NewConn(c)
+		_ = smtp.PrintfLine("220 ready") // The client reports what fails.
+		for line, err := smtp.ReadLine(); err == nil; line, err = smtp.ReadLine() {
+			if line == "DATA" {
+				_ = smtp.PrintfLine("354 go on")
+				text, _ := io.ReadAll(quotedprintable.NewReader(smtp.DotReader()))
+				mails <- string(text)
+			}
+			_ = smtp.PrintfLine("%s ok", cmp.Or(map[string]string{"QUIT": "221"}[line], "250"))
+		}
+	})
+	ann, eve := w.app(), w.stranger(1)
+	eve.is.Model, eve.is.Os = "evil.example", "android, says evil.example"
+	for a, want := range map[*app]string{ann: "from: 192.0.2.0/24.", eve: "from: Android, 10.0.1.0/24."} {
+		sent := a.do(&pb.SendCodeRequest{To: annMail}).(*pb.SendCodeResponse)
+		text := <-mails
+		if !strings.Contains(text, want) || strings.Contains(text, "evil") {
+			t.Errorf("the mail says\n%s\nwant %q, and no words of the sender", text, want)
+		}
+		a.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: regexp.MustCompile(`(\d{6}) is your`).FindStringSubmatch(text)[1]}))
+	}
+	if len(mails) > 0 {
+		t.Errorf("an unusual sign-in has sent %s", <-mails)
+	}
 }
 
 func TestAMailServerThatHangsHoldsUpNobodyElse(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,24 +34,30 @@ type letter struct {
 	long   bool   // the code
 }
 
-// A wording has the texts of letters in one language. The arguments are the code and the name of the server.
-type wording struct{ subject, code, longCode string }
+// A wording has the texts of letters in one language. The arguments are the code and the name of the server;
+// that of origin says who has asked.
+type wording struct{ subject, code, longCode, origin string }
 
 var wordings = map[string]wording{
 	"en": {
 		subject:  "Your code for %[2]s",
 		code:     "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it.",
 		longCode: "%s is your code for %s. It is long because many were asked for today, and works once within six hours. Never share it.",
+		origin: "It was asked for from: %s. If that was not you, somebody is trying to use your address. They cannot without this code. " +
+			"If you have an account, look at its devices in the settings.",
 	},
 	"ru": {
 		subject:  "Ваш код для %[2]s",
 		code:     "%s — ваш код для %s. Он действует пять минут. Никому его не сообщайте.",
 		longCode: "%s — ваш код для %s. Он длинный, потому что сегодня коды запрашивали много раз, и сработает один раз в течение шести часов. Никому его не сообщайте.",
+		origin: "Откуда его запросили: %s. Если это были не вы, кто-то пытается воспользоваться вашим адресом. Без этого кода у него ничего не выйдет. " +
+			"Если у вас есть учётная запись, проверьте её устройства в настройках.",
 	},
 	"zh": {
 		subject:  "%[2]s 验证码",
 		code:     "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。",
 		longCode: "%s 是你在 %s 的验证码。今天请求次数过多，所以它比较长，六小时内可使用一次。请勿告诉任何人。",
+		origin:   "请求来自：%s。如果不是你本人，说明有人试图使用你的邮箱地址；没有这个验证码，对方无法得逞。如果你有账号，请在设置中检查已登录的设备。",
 	},
 }
 
@@ -72,6 +79,7 @@ func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 	}
 	switch {
 	case l.By == byMail && v.Mail.Server != "":
+		l.Text += "\n\n" + fmt.Sprintf(words.origin, v.origin())
 		return got, v.reach(v.mailing, func(ctx context.Context) error {
 			return v.Mail.send(ctx, l, fmt.Sprintf(words.subject, l.Code, v.host()), v.host())
 		})
@@ -89,6 +97,21 @@ func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 	}
 	v.Mailbox.put(l)
 	return got, nil
+}
+
+// systems are those that a mail names. It repeats nothing else that a device says about itself, because
+// anybody could then write to any address in this server's name.
+var systems = []string{"Android", "iOS", "iPhone", "iPad", "Windows", "macOS", "Mac OS", "ChromeOS", "CrOS", "Linux"}
+
+// origin describes who asks for a code, as far as the owner of the address could recognize them.
+func (v *visit) origin() string {
+	parts := []string{"", v.Maps.find(v.From).city(), cmp.Or(v.network(), "?")}
+	for _, name := range systems {
+		if strings.HasPrefix(strings.ToLower(v.installation.GetOs()), strings.ToLower(name)) {
+			parts[0] = name
+		}
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", ")
 }
 
 // send sends a mail. What the server says about it is not passed on, because it may repeat the address.
