@@ -26,6 +26,8 @@ type Server struct {
 	// Internal is the URL of the internal listener. It is empty if there is none, or if
 	// it may not be used.
 	Internal string
+	// DataDir is its data folder, whose owner may answer at Internal. It may be empty.
+	DataDir string
 	// PID is the server's process if this program has started it. If it is 0, the usage
 	// comes from Internal.
 	PID int
@@ -48,7 +50,7 @@ type Usage struct {
 // and everything else from the kernel.
 func (s *Server) usage(ctx context.Context) (u Usage, err error) {
 	if s.Internal != "" {
-		if u, err = scrape(ctx, s.Internal+"/metrics"); err != nil {
+		if u, err = s.scrape(ctx); err != nil {
 			return u, fmt.Errorf("read the server's usage from its metrics: %w", err)
 		}
 	}
@@ -81,7 +83,7 @@ func (s *Server) profile(ctx context.Context, file string, d time.Duration) erro
 	if d > 0 {
 		what = fmt.Sprintf("profile?seconds=%d", int(min(d, maxProfile).Seconds()))
 	}
-	body, err := page(ctx, s.Internal+"/debug/pprof/"+what, d)
+	body, err := s.page(ctx, "/debug/pprof/"+what, d)
 	if err != nil {
 		return fmt.Errorf("take a profile: %w", err)
 	}
@@ -94,14 +96,15 @@ const maxProfile = 25 * time.Second
 
 // page requests a page of the internal listener. making is how long the server needs to
 // produce it.
-func page(ctx context.Context, url string, making time.Duration) (body []byte, err error) {
+func (s *Server) page(ctx context.Context, path string, making time.Duration) (body []byte, err error) {
+	url := s.Internal + path
 	ctx, cancel := context.WithTimeout(ctx, making+askTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := httpapi.Operator.Do(req)
+	resp, err := httpapi.Operator(s.DataDir).Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +123,8 @@ const (
 )
 
 // scrape reads the metrics of a server.
-func scrape(ctx context.Context, url string) (u Usage, err error) {
-	text, err := page(ctx, url, 0)
+func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
+	text, err := s.page(ctx, "/metrics", 0)
 	if err != nil {
 		return u, err
 	}
@@ -130,13 +133,13 @@ func scrape(ctx context.Context, url string) (u Usage, err error) {
 		name, value, _ := bytes.Cut(bytes.TrimSpace(line), []byte{' '})
 		if _, wanted := values[string(name)]; wanted {
 			if values[string(name)], err = strconv.ParseFloat(string(value), 64); err != nil {
-				return u, fmt.Errorf("the metric %s of %s is %q, which is not a number", name, url, value)
+				return u, fmt.Errorf("the metric %s of %s is %q, which is not a number", name, s.Internal, value)
 			}
 		}
 	}
 	for name, v := range values {
 		if v < 0 {
-			return u, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", url, name)
+			return u, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", s.Internal, name)
 		}
 	}
 	return Usage{
@@ -179,7 +182,7 @@ func (s *Server) version(ctx context.Context) (v struct{ Version, Go, Commit str
 	if s.Internal == "" {
 		return v, nil
 	}
-	text, err := page(ctx, s.Internal+"/version", 0)
+	text, err := s.page(ctx, "/version", 0)
 	if err == nil {
 		err = json.Unmarshal(text, &v)
 	}

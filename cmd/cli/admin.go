@@ -24,7 +24,7 @@ import (
 
 // AdminFlags select the server for the operator's commands.
 type AdminFlags struct {
-	File string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its internal address. Default: $$KITH_CONFIG, or none."`
+	File string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its internal address and its data folder. Default: $$KITH_CONFIG, or none."`
 	Set  []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
 	Addr string   `placeholder:"HOST:PORT" help:"Internal address of the server (listen.internal; default: 127.0.0.1:8002)."`
 }
@@ -65,7 +65,8 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 		return nil, usage(fmt.Sprintf("--addr %s is invalid; an example is 127.0.0.1:8002", f.Addr))
 	}
 	r.Header.Set("Content-Type", "application/json")
-	resp, err := httpapi.Operator.Do(r)
+	config, _ := f.config() // With --addr it may be missing. Then only the caller's own server is believed.
+	resp, err := httpapi.Operator(config.DataDir).Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the server at its internal address: %w", client.Cause(err))
 	}
@@ -79,11 +80,15 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	return nil, refusal(client.Problem(resp, text))
 }
 
+func (f *AdminFlags) config() (Config, error) {
+	return Load(ConfigFlags{File: f.File, Set: f.Set}, os.Environ())
+}
+
 // address returns the internal address of the server.
 func (f *AdminFlags) address() (string, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(f.Addr, "http://"), "/")
 	if address == "" {
-		config, err := Load(ConfigFlags{File: f.File, Set: f.Set}, os.Environ())
+		config, err := f.config()
 		if err != nil {
 			return "", err
 		}

@@ -306,7 +306,7 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 	s.consolePage(t).await("/admin/overview", "webhook of demo")
 	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.log, Metrics: s.metrics})
 	must(t, err) // Only a server with TLS has its metric.
-	resp, err := httpapi.Operator.Get("http://" + s.ops.Addr().String() + "/metrics")
+	resp, err := httpapi.Operator("").Get("http://" + s.ops.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)
 	must(t, errors.Join(err, resp.Body.Close()))

@@ -274,7 +274,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if at == "" {
 		return nil, errors.New("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
 	}
-	s := &loadtest.Server{Address: at, TLS: c.TLS, URL: "ws://" + webSocket + wire.SocketPath}
+	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: config.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
 	if c.TLS {
 		s.URL = "wss://" + webSocket + wire.SocketPath
 	}

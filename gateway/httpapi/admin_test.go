@@ -102,7 +102,7 @@ func operate(t *testing.T, verb, url, body string, headers ...string) (int, stri
 		}
 		r.Header.Set(name, value)
 	}
-	resp, text := doBy(t, Operator, r)
+	resp, text := doBy(t, Operator(""), r)
 	return resp.StatusCode, strings.TrimSpace(string(text))
 }
 

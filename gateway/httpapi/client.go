@@ -7,43 +7,70 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"os"
+	"syscall"
 )
 
-// Operator is an HTTP client for the internal listener of a server on this machine. If a
-// page is only for the operator, the server answers with the path of its Unix socket, and
-// the client sends the request there. So callers do not need to know the data folder, and
-// no secret is sent to an address where another program may be listening.
-var Operator = &http.Client{Transport: operatorTransport{}}
+// Operator returns an HTTP client for the internal listener of a server on this machine. Every account can
+// listen at its port while the server is down, so the port is only asked for the path of the operator's
+// socket. Requests go there, if the kernel says that root, the caller or the owner of dataDir listens. So
+// only root needs to know the data folder, which may otherwise be empty.
+func Operator(dataDir string) *http.Client {
+	return &http.Client{Transport: operatorTransport{dataDir}}
+}
 
-type operatorTransport struct{}
+type operatorTransport struct{ dataDir string }
 
 // byAddress does not keep connections open: a command sends only one request, and an open
 // connection could delay the shutdown of the server.
 var byAddress = &http.Transport{DisableKeepAlives: true}
 
-func (operatorTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := byAddress.RoundTrip(r)
+func (t operatorTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	bySocket := &http.Transport{
+		DisableKeepAlives: true,
+		DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return t.dial(ctx, address) },
+	}
+	return bySocket.RoundTrip(r)
+}
+
+func (t operatorTransport) dial(ctx context.Context, address string) (net.Conn, error) {
+	socket, err := socketAt(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	socket := resp.Header.Get(socketField)
-	if socket == "" {
-		return resp, nil
+	c, err := dialOperator(socket)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return nil, fmt.Errorf("only root and the user who runs the server may do this: %w", err)
+	case err != nil:
+		return nil, err
+	}
+	if uid, known := peerOf(c.(*net.UnixConn)); known && uid != 0 && uid != os.Geteuid() && !owns(uid, t.dataDir) {
+		return nil, errors.Join(fmt.Errorf("what listens at %s runs as user %d, who does not own the data folder; "+
+			"if it is your server, name its configuration with --config, or run this as that user", address, uid), c.Close())
+	}
+	return c, nil
+}
+
+// socketAt returns the path of the socket that the port at an address names.
+func socketAt(ctx context.Context, address string) (string, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/metrics", nil)
+	if err != nil {
+		return "", err
+	}
+	r.Host = "localhost" // The socket checks the real name, and says what is wrong with it.
+	resp, err := byAddress.RoundTrip(r)
+	if err != nil {
+		return "", err
 	}
 	_ = resp.Body.Close() // Only the header matters.
-	again := r.Clone(r.Context())
-	if r.GetBody != nil {
-		if again.Body, err = r.GetBody(); err != nil {
-			return nil, err
-		}
+	if socket := resp.Header.Get(socketField); socket != "" {
+		return socket, nil
 	}
-	bySocket := &http.Transport{
-		DisableKeepAlives: true,
-		DialContext:       func(context.Context, string, string) (net.Conn, error) { return dialOperator(socket) },
-	}
-	resp, err = bySocket.RoundTrip(again)
-	if errors.Is(err, fs.ErrPermission) {
-		err = fmt.Errorf("only root and the user who runs the server may do this: %w", err)
-	}
-	return resp, err
+	return "", fmt.Errorf("what listens at %s is not the internal listener of a server", address)
+}
+
+func owns(uid int, path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && int(info.Sys().(*syscall.Stat_t).Uid) == uid
 }

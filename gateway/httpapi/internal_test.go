@@ -65,7 +65,7 @@ func ask(tb testing.TB, method, url string) (*http.Response, string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	resp, body := doBy(tb, Operator, r)
+	resp, body := doBy(tb, Operator(""), r)
 	return resp, string(body)
 }
 

@@ -1,0 +1,66 @@
+package httpapi
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// While the server is down, every account of the machine can listen at its port.
+func TestWhoeverListensAtThePortLearnsNothingAndIsNotBelieved(t *testing.T) {
+	sockets := []string{""}
+	if os.Getuid() == 0 {
+		sockets = append(sockets, socketOfNobody(t))
+	}
+	for _, socket := range sockets {
+		port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.ContentLength != 0 || strings.Contains(r.URL.Path, "backup") {
+				t.Errorf("the port has got %s with %d bytes", r.URL, r.ContentLength)
+			}
+			w.Header().Set(socketField, socket)
+		}))
+		defer port.Close()
+		if resp, err := Operator("").Do(internalRequest(t, "POST", port.URL+"/admin/backup")); err == nil {
+			t.Errorf("with the socket %q the answer is %s, want an error", socket, resp.Status)
+		}
+		if socket == "" {
+			continue
+		}
+		if resp, body := doBy(t, Operator(filepath.Dir(socket)), internalRequest(t, "POST", port.URL+"/admin/backup")); resp.StatusCode != 200 {
+			t.Errorf("the owner of the data folder answers %s %s, want 200", resp.Status, body)
+		}
+	}
+}
+
+// socketOfNobody returns a socket at which another user agrees to everything, in a folder of theirs.
+func socketOfNobody(t *testing.T) string {
+	const nobody = 65534
+	path := filepath.Join(t.TempDir(), "s")
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err = errors.Join(err, syscall.Bind(fd, &syscall.SockaddrUnix{Name: path}), os.Chown(filepath.Dir(path), nobody, nobody)); err != nil {
+		t.Fatal(err)
+	}
+	listens := make(chan error)
+	go func() { // The kernel notes the user of the thread that listens. The thread ends with the goroutine.
+		runtime.LockOSThread()
+		_, _, _ = syscall.RawSyscall(syscall.SYS_SETRESUID, nobody, nobody, nobody) // If it fails, so does the test.
+		listens <- syscall.Listen(fd, 1)
+	}()
+	file := os.NewFile(uintptr(fd), path)
+	err = <-listens
+	ln, notListener := net.FileListener(file)
+	if err = errors.Join(err, notListener, file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	server := &httptest.Server{Listener: ln, Config: &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}}
+	server.Start()
+	t.Cleanup(server.Close)
+	return path
+}
