@@ -294,7 +294,7 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await byCode(laptop, 'New number', numbers[2]);
   await laptop.press('It was me');
   await laptop.looksAt('89 · from');
-  await ann.looksAt('Your number is about to change');
+  await ann.looksAt('instead of your old number');
   await ann.press('Stop the change');
   await laptop.sees('Reset stopped');
 

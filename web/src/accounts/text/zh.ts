@@ -66,7 +66,7 @@ export const zh: Words = {
   signItIn: '允许登录',
   wasItYou: '是你本人吗？',
   wasItYouSays: '有人在新设备上登录了你的账号。',
-  reminderSays: '这台设备已获准登录你的账号。我们再问一次，因为当时你的设备可能在别人手里。',
+  reminderSays: '另一台设备已获准登录你的账号。我们再问一次，因为当时你的设备可能在别人手里。',
   itWasMe: '是我',
   notMe: '不是，让它退出',
   strangerOut: '该设备已退出',
