@@ -18,9 +18,6 @@ var (
 
 const day = 24 * time.Hour
 
-// KnownDevices have signed in here, and not with a token of the app. The feature signin writes them.
-var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
-
 // LongestWait bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
 const LongestWait = 7 * day
 

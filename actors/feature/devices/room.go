@@ -21,6 +21,9 @@ var (
 		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
 )
 
+// The feature signin writes this table.
+var known = entity.TableBy[pb.KnownDeviceKey]()
+
 // makeRoom makes room for the caller's device, among those with its operating system and in the whole list.
 // A device that waits for trust may be a thief's. It takes nobody's place yet, and is extra if it needs one.
 func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
@@ -50,7 +53,7 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 }
 
 func waits(v entity.Viewer, id string) bool {
-	device, _ := user.KnownDevices.Get(v, pb.KnownDeviceKey{Device: id})
+	device, _ := known.Get(v, pb.KnownDeviceKey{Device: id})
 	return user.Waits(v, device)
 }
 

@@ -1,7 +1,6 @@
 package profiles
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
@@ -24,12 +23,6 @@ var freeUsernames = entity.NewSwitch("free_usernames", false, entity.Setting[boo
 	In: map[string]bool{"easemob": true},
 	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
 		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
-
-var (
-	freeName = regexp.MustCompile(`^[\w.-]+$`)
-	// numberName matches phone numbers, with or without their country. The shortest have seven digits.
-	numberName = regexp.MustCompile(`^\+?([_.-]*\d){7,15}[_.-]*$`)
-)
 
 // claim runs on the entity of the username.
 func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, error) {
@@ -163,15 +156,26 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 func validateName(v entity.Viewer, name string) error {
 	owner, owned := owners.Get(v)
 	switch {
-	case owned && owner.Until == 0 && freeName.MatchString(name):
+	case owned && owner.Until == 0 && isFreeName(name):
 	case !freeUsernames.Of(v):
 		return validateStrictName(name)
-	case strings.Contains(name, "@") || numberName.MatchString(name):
+	case strings.Contains(name, "@") || isNumber(name):
 		return entity.Errorf(entity.Invalid, "everybody can see a username, so it must not be a phone number or a mail address")
-	case !freeName.MatchString(name) || len(name) > maxFreeUsername:
+	case !isFreeName(name):
 		return entity.Errorf(entity.Invalid, "a username has from 1 to %d letters from a to z, digits, underscores, dots and hyphens", maxFreeUsername)
 	}
 	return nil
+}
+
+func isFreeName(name string) bool {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
+	return name != "" && len(name) <= maxFreeUsername && strings.Trim(name, allowed) == ""
+}
+
+// isNumber reports whether a name reads as a phone number, with or without its country.
+func isNumber(name string) bool {
+	_, ok := entity.ParsePhoneNumber("+" + strings.TrimLeft(strings.NewReplacer("_", "", ".", "", "-", "").Replace(name), "+0"))
+	return ok
 }
 
 func validateStrictName(name string) error {

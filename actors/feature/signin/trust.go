@@ -25,7 +25,7 @@ const (
 	maxWaiting = 2
 )
 
-var known = user.KnownDevices
+var known = entity.TableBy[pb.KnownDeviceKey]()
 
 func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 	return pb.KnownDeviceKey{Device: v.Caller().Device}
