@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,8 +25,15 @@ func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
 	ann.do(&pb.SetPasswordRequest{Password: password})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annNumber)})
 	open := ann.code(annMail)
+	ann.refused(with(wrong(open)), entity.Denied)
+	secrets := []string{open.Answer, annMail, annNumber[1:], password, ann.tokens.RefreshToken, ann.is.Secret}
+	for _, secret := range secrets {
+		if regexp.MustCompile(`\b` + regexp.QuoteMeta(secret) + `\b`).Match(slices.Concat(w.heard, w.logged.Bytes())) {
+			t.Errorf("an entity or the log was told %s", secret)
+		}
+	}
 	must(t, w.server.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
-		for _, secret := range []string{open.Answer, annMail, annNumber[1:], password, ann.tokens.RefreshToken, ann.is.Secret} {
+		for _, secret := range secrets {
 			if bytes.Contains(slices.Concat(key, val), []byte(secret)) {
 				t.Errorf("the row %x has %s", key, secret)
 			}

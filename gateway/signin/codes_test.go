@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,6 +39,34 @@ func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
 	ann.refused(with(hers), entity.Expired)
 	w.pass(5 * time.Minute)
 	eve.refused(with(his), entity.Expired)
+}
+
+func TestOneCodeOnTwoDevicesAtOnceLetsOneIn(t *testing.T) {
+	for name, perDay := range map[string]int{"short": 5, "long": 1} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "codes_per_day", perDay)
+			w.app().signIn(annMail)
+			both, challenges := []*app{w.app(), w.app()}, map[*app]string{}
+			for _, a := range both {
+				challenges[a] = a.do(&pb.SendCodeRequest{To: annMail}).(*pb.SendCodeResponse).Challenge
+			}
+			var all sync.WaitGroup
+			var in atomic.Int32
+			code := w.Mailbox.Codes()[0].Code
+			for _, a := range both {
+				for _, challenge := range challenges {
+					all.Go(func() {
+						if _, err := a.try(with(&pb.Proof{Challenge: challenge, Answer: code})); err == nil {
+							in.Add(1)
+						}
+					})
+				}
+			}
+			if all.Wait(); in.Load() != 1 {
+				t.Errorf("%d are in, want 1", in.Load())
+			}
+		})
+	}
 }
 
 func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {

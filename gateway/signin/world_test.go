@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"regexp"
@@ -48,6 +49,7 @@ type world struct {
 	mu     sync.Mutex // guards what is below
 	server *sim.Server
 	calls  []string // the methods of entities that were called
+	heard  []byte   // their requests, from which tells and timers are made
 	stops  string   // the method before which the server stops, once
 }
 
@@ -82,6 +84,7 @@ func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.calls = append(w.calls, c.Method.Name)
+	w.heard = fmt.Appendln(w.heard, c.Req)
 	if c.Method.Name == w.stops {
 		w.stops = ""
 		done(entity.Result{Err: entity.Errorf(entity.Unknown, "the server has stopped")})
