@@ -60,8 +60,10 @@ func TestAProviderIsLinkedByIssuerAndSubjectNeverByMail(t *testing.T) {
 	ann.do(&pb.AddCredentialRequest{Proof: ann.returns("good", nil)})
 	laptop.finish(with(laptop.returns("good", nil)))
 	laptop.inside(ann, true)
-	eve.finish(with(eve.returns("evil", nil)))
-	eve.inside(ann, false)
+	for provider, subject := range map[string]string{"evil": "17", "good": "18"} { // Both say that they have her address.
+		eve.finish(with(eve.returns(provider, map[string]any{"sub": subject})))
+		eve.inside(ann, false)
+	}
 	eve.refused(with(eve.returns("evil", map[string]any{"iss": good.Issuer})), entity.Denied)
 	for claim, value := range map[string]any{"aud": "another app", "nonce": "old", "exp": 1, "sub": ""} {
 		eve.refused(with(eve.returns("good", map[string]any{claim: value})), entity.Denied)
