@@ -8,7 +8,7 @@ import { Icon } from '../look/icons.tsx';
 import { closeSheet, confirm, Sheet } from '../look/sheet.tsx';
 import { toPerson } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
-import { consents } from './consents.tsx';
+import { consents } from '../rights/consents.tsx';
 import { contacts } from './contacts.ts';
 import { bookOf, cardsIn, most, plain, type Book, type Card } from './vcard.ts';
 import { say } from './words.ts';

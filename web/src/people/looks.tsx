@@ -11,7 +11,7 @@ import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Portrait } from '../profiles/person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
-import { Copy } from './copied.tsx';
+import { Copy } from '../rights/copied.tsx';
 import { rules, type Chosen, type Ruled } from './rules.ts';
 import { say } from './words.ts';
 

@@ -11,7 +11,7 @@ import { way, wayOf } from './friends.ts';
 import { HiddenChats } from './hidden.tsx';
 import { ruling } from './rule.tsx';
 import { reaching, ruleFor, seeing, sharing, type Chosen, type Ruled } from './rules.ts';
-import { useWards, Wards } from './ward.tsx';
+import { useWards, Wards } from '../rights/ward.tsx';
 import { say } from './words.ts';
 
 export { Looks } from './looks.tsx';

@@ -30,6 +30,6 @@ effect(() => {
   const { times, operator_at: operator } = copy.value;
   const stranger = times && times.device_id !== session()?.device;
   if ((stranger || operator) && news(`${stranger ? times.from : ''} ${operator ?? ''}`)) {
-    void import('../people/copied.tsx').then((m) => (stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!)));
+    void import('../rights/copied.tsx').then((m) => (stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!)));
   }
 });

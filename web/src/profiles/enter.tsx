@@ -16,7 +16,7 @@ import { start } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { deleted, restricted, whyHere } from './ended.ts';
 
-const required = () => import('../people/required.tsx');
+const required = () => import('../rights/required.tsx');
 
 export function Enter() {
   const why = whyHere(ended.value);

@@ -21,7 +21,7 @@ interface Page { icon: IconName; page: ComponentType; value?: () => string; besi
 
 const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
-const terms = () => import('../people/terms.tsx');
+const terms = () => import('../rights/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Looks = () => <Lazy load={privacy} what="Looks" />;

@@ -1,1 +1,0 @@
-export{n as confirmed}from"./changes-DL1JEuo3.js";

@@ -1,1 +1,0 @@
-import{Et as e,K as t}from"./first-DTONXhrE.js";import{t as n}from"./all-Dyee2PAe.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};
