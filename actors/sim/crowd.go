@@ -24,6 +24,9 @@ func (d *driver) gather() {
 	for _, user := range people {
 		if d.talk.roles[user] >= pb.Role_ADMIN {
 			d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
+			guest := d.pick(people...) // They are added or invited, as they choose.
+			d.plan(guest, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience(1 + d.w.rng.IntN(2))})
+			d.plan(user, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{guest}})
 		}
 	}
 	for _, user := range d.shuffled() {

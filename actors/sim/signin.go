@@ -41,6 +41,7 @@ func (d *driver) signIn() {
 		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
 		&pb.RotateRequest{Login: first.Id},
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
+		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+d.pick(" then", " now")), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
 	}
 	d.planned = append(d.planned,
