@@ -2084,7 +2084,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x06Report\x12\x19.kith.v1.ReportAgeRequest\x1a\x1a.kith.v1.ReportAgeResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
 	"\aDoubted\x12\x1b.kith.v1.ListDoubtedRequest\x1a\x1c.kith.v1.ListDoubtedResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12\\\n" +
 	"\aReports\x12\x1a.kith.v1.AgeReportsRequest\x1a\x1b.kith.v1.AgeReportsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12[\n" +
-	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12i\n" +
+	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x03\x12i\n" +
 	"\aDismiss\x12!.kith.v1.DismissAgeReportsRequest\x1a\".kith.v1.DismissAgeReportsResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12H\n" +
 	"\x05Doubt\x12\x18.kith.v1.DoubtAgeRequest\x1a\x19.kith.v1.DoubtAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12S\n" +

@@ -890,6 +890,7 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 
 type BarNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // As in BarredName.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -922,6 +923,13 @@ func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use BarNameRequest.ProtoReflect.Descriptor instead.
 func (*BarNameRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *BarNameRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
 }
 
 type BarNameResponse struct {
@@ -2279,10 +2287,11 @@ func (x *CredentialHolder) GetReservedUntil() int64 {
 	return 0
 }
 
-// A BarredName was that of an account that was erased while it was suspended. It does not say of which.
+// A BarredName was that of an account whose user was suspended, frozen or too young. It does not say of which.
 type BarredName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When it ends, if that is earlier than for a suspension, in Unix milliseconds; else 0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2320,6 +2329,13 @@ func (*BarredName) Descriptor() ([]byte, []int) {
 func (x *BarredName) GetAt() int64 {
 	if x != nil {
 		return x.At
+	}
+	return 0
+}
+
+func (x *BarredName) GetUntil() int64 {
+	if x != nil {
+		return x.Until
 	}
 	return 0
 }
@@ -2726,8 +2742,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
-	"\x13ReleaseNameResponse\"\x10\n" +
-	"\x0eBarNameRequest\"\x11\n" +
+	"\x13ReleaseNameResponse\"&\n" +
+	"\x0eBarNameRequest\x12\x14\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
 	"\x0fBarNameResponse\"\x14\n" +
 	"\x12LookAtLoginRequest\"\xac\x01\n" +
 	"\x13LookAtLoginResponse\x125\n" +
@@ -2811,10 +2828,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tlong_code\x18\a \x01(\bR\blongCode:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x8a\x01\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xa0\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +

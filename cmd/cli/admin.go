@@ -65,8 +65,7 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 		return nil, usage(fmt.Sprintf("--addr %s is invalid; an example is 127.0.0.1:8002", f.Addr))
 	}
 	r.Header.Set("Content-Type", "application/json")
-	config, _ := f.config() // With --addr it may be missing. Then only the caller's own server is believed.
-	resp, err := httpapi.Operator(config.DataDir).Do(r)
+	resp, err := httpapi.Operator(f.namedDataDir()).Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the server at its internal address: %w", client.Cause(err))
 	}
@@ -82,6 +81,16 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 
 func (f *AdminFlags) config() (Config, error) {
 	return Load(ConfigFlags{File: f.File, Set: f.Set}, os.Environ())
+}
+
+// namedDataDir returns the data folder, or "" if nobody has named it or a file of settings: whoever may
+// write to the working directory can own the default one.
+func (f *AdminFlags) namedDataDir() string {
+	config, _ := f.config() // With --addr it may be missing. Then only the caller's own server is believed.
+	if f.File == "" && os.Getenv(envPrefix+"CONFIG") == "" && !filepath.IsAbs(config.DataDir) {
+		return ""
+	}
+	return config.DataDir
 }
 
 // address returns the internal address of the server.

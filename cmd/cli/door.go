@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"kith/gateway/client"
+	"kith/gateway/httpapi"
 	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
@@ -57,6 +58,9 @@ func (f *DoorFlags) token() (string, error) {
 	config, err := f.config()
 	if err != nil {
 		return "", err
+	}
+	if socket, err := config.operatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
+		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", config.DataDir)
 	}
 	claims, err := (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).claims(config, time.Now())
 	if err != nil {

@@ -161,6 +161,24 @@ func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
 	}
 }
 
+func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
+	s := serve(t, t.TempDir())
+	now := time.Now()
+	p := &purger{db: s.db, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: s.log, began: now.Unix() - 3600, now: func() time.Time { return now }}
+	first := now.Add(purgeAfter).Unix()
+	for range 2 {
+		p.hurry()
+		now = now.Add(45 * time.Second)
+	}
+	if due := p.due().Unix(); due != first {
+		t.Errorf("the purge is %d s late", due-first)
+	}
+	p.began = first // It came too early for the second one.
+	if due := p.due().Unix(); due != first+45 {
+		t.Errorf("the next purge is %d s later, want 45", due-first)
+	}
+}
+
 func (s *served) settled() {
 	for !s.host.Settled() {
 	}

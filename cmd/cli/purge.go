@@ -39,6 +39,7 @@ type purger struct {
 	began  int64         // when the last purge began that has succeeded, in Unix seconds
 	took   time.Duration // how long that one took
 	erased int64         // when somebody was last erased, in Unix seconds
+	first  int64         // the same for the first one whom no purge has covered; not stored, because erased is good enough
 }
 
 // newPurger continues where the last server was. For a new or restored store the first period begins now.
@@ -58,10 +59,19 @@ func (p *purger) hurry() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now := p.now().Unix(); now != p.erased {
+		if !p.uncovered(p.first) {
+			p.first = now
+			if p.uncovered(p.erased) {
+				p.first = p.erased
+			}
+		}
 		p.erased = now
 		p.store()
 	}
 }
+
+// uncovered reports whether an erasure at a time may not have ended before the last purge began. p.mu is held.
+func (p *purger) uncovered(erased int64) bool { return erased+int64(purgeAfter/time.Second) > p.began }
 
 // run purges whenever it is time, until stop is closed.
 func (p *purger) run(stop <-chan struct{}) {
@@ -94,8 +104,11 @@ func (p *purger) due() time.Time {
 	if began.After(now) {
 		return now // The clock was wrong, so the last one may be long ago.
 	}
-	due, forgotten := began.Add(p.every), time.Unix(p.erased, 0).Add(purgeAfter)
-	if forgotten.After(began) {
+	due, erased := began.Add(p.every), p.erased
+	if p.uncovered(p.first) { // Later erasures must not put it off.
+		erased = p.first
+	}
+	if forgotten := time.Unix(erased, 0).Add(purgeAfter); p.uncovered(erased) {
 		if early := began.Add(max(forgotten.Sub(began), purgeRest*p.took)); early.Before(due) {
 			return early
 		}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -63,4 +64,19 @@ func socketOfNobody(t *testing.T) string {
 	server.Start()
 	t.Cleanup(server.Close)
 	return path
+}
+
+func TestAPortCannotSendCommandsToAnotherServer(t *testing.T) {
+	server := serveInternal(t, InternalDeps{Log: slog.New(slog.DiscardHandler)})
+	socket, err := socketAt(t.Context(), strings.TrimPrefix(server, "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set(socketField, socket) }))
+	defer port.Close()
+	for url, want := range map[string]int{server: http.StatusOK, port.URL: http.StatusForbidden} {
+		if resp, body := doBy(t, Operator(""), internalRequest(t, "POST", url+"/admin/backup")); resp.StatusCode != want {
+			t.Errorf("%s: %s %s, want %d", url, resp.Status, body, want)
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -74,6 +75,7 @@ type Internal struct {
 	passes passes
 
 	address, socket *server
+	port            atomic.Pointer[net.TCPAddr] // at which address listens
 }
 
 // NewInternal returns an Internal. It listens when Serve and ServeOperator are called.
@@ -116,7 +118,11 @@ func NewInternal(deps InternalDeps) (*Internal, error) {
 }
 
 // Serve serves the connections of ln, which may come from anybody, until Shutdown.
-func (i *Internal) Serve(ln net.Listener) error { return i.address.serve(ln) }
+func (i *Internal) Serve(ln net.Listener) error {
+	port, _ := ln.Addr().(*net.TCPAddr)
+	i.port.Store(port)
+	return i.address.serve(ln)
+}
 
 // ServeOperator serves the connections of a listener that ListenOperator made.
 func (i *Internal) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
@@ -156,6 +162,8 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	switch {
 	case proven && isConsole(path): // Through a tunnel to the socket the page would have all rights.
 		refused = refuse(entity.Denied, "the console is at listen.internal; kith console prints its link")
+	case proven && i.misled(ctx):
+		refused = refuse(entity.Denied, "another program listens at that address, and has named the socket of this server; name your server's configuration with --config")
 	case refused != nil, proven:
 	case act.console && len(ctx.Request.Header.Peek(consoleField)) > 0:
 		var name string

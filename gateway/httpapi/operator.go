@@ -28,6 +28,9 @@ const operatorConns = 16
 // operator's socket. The path is not a secret: the kernel decides who may open it.
 const socketField = "Kith-Socket"
 
+// portField is the header field with the address at which a command was told the path of the socket.
+const portField = "Kith-Port"
+
 // maxSocketPath is the maximum length of a socket's path that every kernel supports, in
 // bytes.
 const maxSocketPath = 103
@@ -137,6 +140,17 @@ func (s operatorSocket) Close() error {
 		return err
 	}
 	return os.Remove(s.path)
+}
+
+// misled reports whether a command was sent to this server's socket by a port that is not this server's.
+func (i *Internal) misled(ctx *fasthttp.RequestCtx) bool {
+	via, mine := string(ctx.Request.Header.Peek(portField)), i.port.Load()
+	if via == "" {
+		return false
+	}
+	host, port, _ := net.SplitHostPort(via) // Otherwise it has no port, which is wrong, too.
+	ip := net.ParseIP(host)
+	return mine == nil || port != strconv.Itoa(mine.Port) || ip != nil && !mine.IP.IsUnspecified() && !ip.Equal(mine.IP)
 }
 
 // operatorOnly refuses requests that have to come through the operator's socket.

@@ -45,7 +45,7 @@ func (v *visit) lookUp(c *pb.Credential) (account, error) {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
-		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was suspended; it can be used again from %s", time.UnixMilli(holder.BarredUntil).UTC().Format("2006-01-02 15:04 UTC"))}, nil
+		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", time.UnixMilli(holder.BarredUntil).UTC().Format("2006-01-02 15:04 UTC"))}, nil
 	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
 		return account{stale: holder.UserId, barred: entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")}, nil
 	case holder.Reserved:

@@ -49,6 +49,13 @@ func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
 		"unless another device says no":  func(_, laptop *app) { laptop.do(&pb.StopNewNumberRequest{}) },
 		"unless the device is ended":     func(ann, laptop *app) { laptop.signOut(ann) },
 		"unless the device is disowned":  func(ann, laptop *app) { laptop.disowns(ann) },
+		"unless it ends itself":          func(ann, _ *app) { ann.signOut(ann) },
+		"unless the old number signs in": func(ann, _ *app) { ann.stranger(1).signIn(annNumber) },
+		"unless its token is stolen": func(ann, _ *app) {
+			for _, id := range []string{"first", "thief"} {
+				_, _ = ann.try(&pb.RefreshRequest{RequestId: id, RefreshToken: ann.tokens.RefreshToken}) // The second one is refused.
+			}
+		},
 		"unless another account gets it": func(ann, _ *app) { ann.app().signIn(newNumber) },
 	} {
 		t.Run(name, func(t *testing.T) {

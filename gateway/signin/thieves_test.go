@@ -305,15 +305,14 @@ func TestASuspensionOutlastsTheAccount(t *testing.T) {
 	w := newWorld(t)
 	eve, spare := w.app().signIn(annMail), w.app().signIn("spare@example.org")
 	eve.do(&pb.AddCredentialRequest{Proof: eve.code(annNumber)})
-	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", ""), &pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
-	must(t, err)
+	w.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
 	for _, to := range []string{annMail, annNumber} {
 		again := w.app()
 		again.refused(with(again.code(to)), entity.Denied)
 		spare.refused(&pb.AddCredentialRequest{Proof: spare.code(to)}, entity.Denied)
 	}
-	_, err = w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", spare.tokens.UserId)}, &pb.AddCredentialRequest{Verified: annNumber})
+	_, err := w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", spare.tokens.UserId)}, &pb.AddCredentialRequest{Verified: annNumber})
 	must(t, err)
 	w.app().signIn(annNumber).inside(spare, true)
 	w.pass(30 * day)
@@ -329,4 +328,61 @@ func TestNobodySignsUpBeforeANameHasHeardOfAnErasure(t *testing.T) {
 	_, err := call[proto.Message](v, v.as(eve.tokens.UserId), &pb.HoldNameRequest{Name: c.Name}) // As if the tells were still on their way.
 	must(t, err)
 	again.refused(with(again.code(annMail)), entity.Overloaded)
+}
+
+func (w *world) moderate(req proto.Message) {
+	w.t.Helper()
+	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: w.t.Context()}, entity.KeyCaller(1, "shop", ""), req)
+	must(w.t, err)
+}
+
+func TestANumberThatLeavesASuspendedAccountIsBarred(t *testing.T) {
+	w := newWorld(t)
+	eve, again := w.app().signIn(annNumber), w.app()
+	eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	w.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
+	w.pass(time.Hour)
+	again.do(&pb.ResetSignInRequest{Ticket: again.second(again.code(annNumber), nil).Ticket})
+	w.pass(8 * day)
+	again.refused(with(again.code(annNumber)), entity.Denied)
+}
+
+func TestAChildDoesNotComeBackWithTheSameNumber(t *testing.T) {
+	for name, leave := range map[string]func(kim *app){
+		"erased": func(kim *app) {
+			kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
+		},
+		"frozen": func(kim *app) {
+			mum := kim.app().signIn(annMail)
+			kim.do(&pb.SaveContactRequest{UserId: mum.tokens.UserId, FirstName: "Mum"})
+			mum.do(&pb.ReportAgeRequest{UserId: kim.tokens.UserId, Reason: "my child"})
+			kim.do(&pb.DeleteAccountRequest{UserId: kim.tokens.UserId})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "ask_age", true, "least_age", 13, "age_reports_to_freeze", 1)
+			kim, again := w.app().signIn(annNumber), w.app()
+			kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
+			leave(kim)
+			w.pass(time.Hour)
+			again.refused(with(again.code(annNumber)), entity.Denied)
+			w.pass(15 * day)
+			w.app().signIn(annNumber).list()
+		})
+	}
+}
+
+func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.ExportRequest{})
+	w.pass(25 * time.Hour)
+	eve := w.stranger(1).signIn(annMail)
+	for a, want := range map[*app]bool{ann: true, eve: false} {
+		v := &visit{Desk: w.Desk, ctx: t.Context()}
+		who := entity.Caller{Tenant: 1, User: a.tokens.UserId, Number: entity.UserNumber(1, a.tokens.UserId), Device: a.claims().Device}
+		if _, err := call[proto.Message](v, who, &pb.TakeExportRequest{}); err == nil != want {
+			t.Errorf("the download: %v, want that it works: %v", err, want)
+		}
+	}
 }

@@ -31,6 +31,7 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Command(correct),
 	entity.Command(dismiss),
 
+	entity.Before(leaves),
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
 }, Trial: entity.Trial{

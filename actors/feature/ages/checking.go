@@ -69,9 +69,8 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	case age.RefusedUntil == 0 && req.Erase:
 		return nil, entity.Errorf(entity.Conflict, "with this birth date and country they are old enough, so nothing was changed")
 	case req.Erase:
-		for key := range user.Devices.Scan(tx, nil) {
-			refuse(tx, key.Device, age.RefusedUntil)
-		}
+		refuseAll(tx)
+		set(tx, age) // So that their number is refused, too.
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
 	}

@@ -25,6 +25,21 @@ func refuse(tx *entity.Tx, device string, until int64) {
 	}
 }
 
+// refuseAll is refuse for all devices of the user.
+func refuseAll(tx *entity.Tx) {
+	for key := range user.Devices.Scan(tx, nil) {
+		refuse(tx, key.Device, tx.Now().Add(user.AgeRetry.Of(tx)).UnixMilli())
+	}
+}
+
+// leaves keeps somebody whose account is frozen from beginning anew at once.
+func leaves(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
+	if user.FrozenUntil(tx) != 0 {
+		refuseAll(tx)
+	}
+	return nil
+}
+
 func refuseDevice(tx *entity.Tx, req *pb.RefuseDeviceRequest) (*pb.RefuseDeviceResponse, error) {
 	refusals.Put(tx, &pb.AgeRefusal{Until: req.Until})
 	return &pb.RefuseDeviceResponse{}, nil

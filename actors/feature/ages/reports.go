@@ -125,23 +125,31 @@ func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtRespons
 	return &pb.EndAgeDoubtResponse{}, nil
 }
 
+// erased leaves the user's own row to the eraser, because other hooks ask whether they were frozen.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	settle(tx)
+	announceEnd(tx)
 	return nil
 }
 
 // settle deletes the reports about the user, if there are any.
 func settle(tx *entity.Tx) {
+	if announceEnd(tx) {
+		user.AgeDoubts.Delete(tx)
+	}
+}
+
+// announceEnd tells all who have a part of the reports to delete it, and reports whether there are any.
+func announceEnd(tx *entity.Tx) bool {
 	d, ok := user.AgeDoubts.Get(tx)
 	if !ok {
-		return
+		return false
 	}
 	for _, r := range d.Reports {
 		tx.Tell(entity.User(tx.Self().Tenant, r.UserId), &pb.UnsayAgeRequest{About: tx.Self().ID})
 	}
 	tx.Tell(entity.Office(tx.Self().Tenant), &pb.FileAgeDoubtRequest{User: tx.Self().ID})
 	tx.CancelTold(nil, &pb.EndAgeDoubtRequest{})
-	user.AgeDoubts.Delete(tx)
+	return true
 }
 
 // unsay keeps the row, because it still counts against maxReported.

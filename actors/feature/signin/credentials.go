@@ -155,6 +155,7 @@ func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
 	}
 	if c.Way.Leads() {
 		account, _ := user.Accounts.Get(tx)
+		barName(tx, c)
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ReleaseNameRequest{Name: c.Name, UserId: account.UserId})
 	}
 }
@@ -233,18 +234,26 @@ func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialRespo
 	return &pb.LoseCredentialResponse{}, nil
 }
 
-// erased frees the names of an erased person. Those of a suspended one are barred first.
+// erased frees the names of an erased person.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	account, _ := user.Accounts.Get(tx)
 	for _, c := range user.Credentials.Edit(tx).Credentials {
-		if !c.Way.Leads() {
-			continue
+		if c.Way.Leads() {
+			barName(tx, c)
+			user.Forgotten(tx, entity.Name(tx.Self().Tenant, c.Name))
 		}
-		name := entity.Name(tx.Self().Tenant, c.Name)
-		if account.GetSuspendedFor() != "" {
-			tx.Tell(name, &pb.BarNameRequest{})
-		}
-		user.Forgotten(tx, name)
 	}
 	return nil
+}
+
+// barName keeps a name that leaves the account from opening a new one, if the user is kept out of this one.
+func barName(tx *entity.Tx, c *pb.Credential) {
+	account, _ := user.Accounts.Get(tx)
+	age, _ := user.Ages.Get(tx)
+	name := entity.Name(tx.Self().Tenant, c.Name)
+	switch until := max(user.FrozenUntil(tx), user.AgeRefused(tx, age.GetRefusedUntil())); {
+	case account.GetSuspendedFor() != "":
+		tx.Tell(name, &pb.BarNameRequest{})
+	case until != 0:
+		tx.Tell(name, &pb.BarNameRequest{Until: until})
+	}
 }

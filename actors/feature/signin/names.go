@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"cmp"
 	"time"
 
 	"kith/actors/entity"
@@ -25,7 +26,10 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 	row, _ := holders.Get(v)
 	resp := &pb.NameHolderResponse{UserId: row.GetUserId(), Reserved: row.GetReservedUntil() != 0}
 	if barred, ok := bars.Get(v); ok && within(v, barred.At, barredFor.Of(v)) {
-		resp.BarredUntil = barred.At + barredFor.Of(v).Milliseconds()
+		until := barred.At + barredFor.Of(v).Milliseconds()
+		if until = min(until, cmp.Or(barred.Until, until)); until > v.Now().UnixMilli() {
+			resp.BarredUntil = until
+		}
 	}
 	return resp, nil
 }
@@ -59,7 +63,7 @@ func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse
 	return &pb.ReleaseNameResponse{}, nil
 }
 
-func bar(tx *entity.Tx, _ *pb.BarNameRequest) (*pb.BarNameResponse, error) {
-	bars.Put(tx, &pb.BarredName{At: tx.Now().UnixMilli()})
+func bar(tx *entity.Tx, req *pb.BarNameRequest) (*pb.BarNameResponse, error) {
+	bars.Put(tx, &pb.BarredName{At: tx.Now().UnixMilli(), Until: req.Until})
 	return &pb.BarNameResponse{}, nil
 }

@@ -24,11 +24,13 @@ func numberConfirmed(v entity.Viewer) bool {
 	return number != nil && (v.Caller().Key() != "" || at >= number.AddedAt && within(v, at, confirmedFor))
 }
 
-// noteNumber notes a proof for a credential of the user, if that is their number.
+// noteNumber notes a proof for a credential of the user, if that is their number. So it is not lost, and a
+// number that waits for that reason is a thief's. No trust is needed to stop it: a thief can take that away.
 func noteNumber(tx *entity.Tx, p *pb.Proved) {
 	if device := known.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
 		device.NumberConfirmedAt = tx.Now().UnixMilli()
 		remember(tx, device)
+		dropNewNumber(tx)
 	}
 }
 
@@ -58,16 +60,16 @@ func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
 	c := req.Proved.Credential.CloneVT()
 	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device
 	newNumbers.Put(tx, &pb.NewNumber{Credential: c, Replaces: req.Replaces})
-	remember(tx, known.Edit(tx, thisDevice(tx))) // So that forget finds it, also with a token of the app.
 	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
 }
 
-// forget forgets a device that the owner has signed out. A new number for which it has asked goes with it.
-func forget(tx *entity.Tx, key pb.KnownDeviceKey) {
-	known.Delete(tx, key)
-	if row, ok := newNumbers.Get(tx); ok && row.Credential.AddedBy == key.Device {
+// askerLeft ends the wait of a new number together with the device that has asked for it, however that ends.
+func askerLeft(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+	row, _ := newNumbers.Get(tx)
+	if by := row.GetCredential().GetAddedBy(); by == out.DeviceId || out.DeviceId == "" && by != tx.Caller().Device {
 		dropNewNumber(tx)
 	}
+	return nil
 }
 
 func stopNewNumber(tx *entity.Tx, _ *pb.StopNewNumberRequest) (*pb.StopNewNumberResponse, error) {

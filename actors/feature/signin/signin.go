@@ -40,6 +40,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Before(deletes),
 	entity.Before(signsOut),
 	entity.Before(trusted[*pb.ExportRequest]),
+	entity.Before(downloads),
 	entity.Before(trusted[*pb.SetIdleRequest]),
 
 	entity.Query(list),
@@ -56,6 +57,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(endReset),
 	entity.Command(stopNewNumber),
 	entity.Command(takeNewNumber),
+	entity.After(askerLeft),
 
 	entity.Query(log),
 }}

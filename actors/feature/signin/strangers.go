@@ -70,6 +70,6 @@ func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.Know
 func expel(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
 	for _, key := range keys {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: key.Device}, pb.SecurityEntry_SIGNED_OUT)
-		forget(tx, key)
+		known.Delete(tx, key)
 	}
 }

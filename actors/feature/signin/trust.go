@@ -247,7 +247,7 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
-			forget(tx, key)
+			known.Delete(tx, key)
 		}
 	}
 	return nil
@@ -256,6 +256,13 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
 
 func trusted[Req proto.Message](tx *entity.Tx, _ Req) error { return requireTrusted(tx) }
+
+func downloads(tx *entity.Tx, req *pb.TakeExportRequest) error {
+	if req.Operator {
+		return nil
+	}
+	return requireTrusted(tx)
+}
 
 // signsOut keeps a device that waits from keeping the owner out until its wait is over.
 func signsOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {
