@@ -1,18 +1,25 @@
 package conversation
 
 import (
+	"math"
 	"slices"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// RequireLoose returns an error if the messages of this conversation must stay in it.
+// RequireLoose returns an error if the messages of this conversation must stay in it. What somebody
+// wishes after they were blocked does not bind the person who has blocked them.
 func RequireLoose(v entity.Viewer) error {
-	if len(Of(v).GetProtectedBy()) > 0 {
-		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
+	info := Of(v)
+	if len(info.GetProtectedBy()) == 0 {
+		return nil
 	}
-	return nil
+	if me := person(v, v.Caller()); info.Type == pb.Conversation_DIRECT && me != nil && !present(me) && !slices.Contains(info.ProtectedBy, me.Number) &&
+		info.ProtectedAt > (entity.Reach{Intervals: me.Readable}).Last(math.MaxUint64) {
+		return nil
+	}
+	return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
 }
 
 // SetDiscreet decides whether a member shows the others what they read here, and that they type.

@@ -143,3 +143,41 @@ func TestWhoHasBlockedLearnsThatMessagesHaveExpired(t *testing.T) {
 		t.Errorf("the sync is empty while the history is %q, want the expiry or a reset", s.texts(alice, ab))
 	}
 }
+
+func TestABlockedPersonCannotProtectWhatTheyHaveWritten(t *testing.T) {
+	for _, before := range []bool{true, false} {
+		s := newServer(t)
+		ann, eve := s.signUp("ann"), s.signUp("eve")
+		chat := s.openDirect(ann, eve)
+		threat, protect := s.send(eve, chat, "a threat"), &pb.SetProtectedRequest{ConversationId: chat, On: true}
+		if before {
+			do[*pb.SetProtectedResponse](s, eve, "Modes.SetProtected", protect)
+		}
+		s.block(ann, eve)
+		do[*pb.SetProtectedResponse](s, eve, "Modes.SetProtected", protect)
+		_, refused := s.try(ann, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{threat}, ToConversationId: s.openGroup(ann)})
+		if refused != nil != before {
+			t.Errorf("it was protected before the block: %v; forwarding: %v", before, refused)
+		}
+	}
+}
+
+func TestABlockedPersonMakesNobodyTheFaceOfTheirChannel(t *testing.T) {
+	s := newServer(t)
+	ann, eve := s.signUp("ann"), s.signUp("eve")
+	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
+	s.enter(ann, channel)
+	s.block(ann, eve)
+	if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: channel, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+		t.Error("ann is its owner")
+	}
+}
+
+func TestABlockMakesNobodySeemToHaveBeenHere(t *testing.T) {
+	s := newServer(t)
+	ann, eve, other := s.signUp("ann"), s.signUp("eve"), s.signUp("other")
+	s.block(ann, eve)
+	if blocked, stranger := s.card(eve, ann, 0).Presence, s.card(other, ann, 0).Presence; blocked.Roughly != stranger.Roughly {
+		t.Errorf("the blocked person sees %v, a stranger %v", blocked, stranger)
+	}
+}

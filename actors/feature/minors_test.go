@@ -189,3 +189,45 @@ func TestStrangersLoseWhatTheyHadBegunWithSomebodyWhoTurnsOutToBeAMinor(t *testi
 		t.Errorf("kim has the friend requests %v and %d invitations", asked, s.invitations(kim))
 	}
 }
+
+func TestFriendsWhoHaveLetThemselvesInAreStrangersToAMinor(t *testing.T) {
+	s := withAges(t)
+	kim, _ := s.born("kim", adult)
+	aunt, _ := s.born("aunt", adult)
+	do[*pb.AskFriendResponse](s, aunt, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "aunt"})
+	do[*pb.SetFriendRulesResponse](s, kim, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+	var eve entity.Caller
+	for i := range 120 { // More than one page.
+		eve = s.signUp(fmt.Sprint("stranger", i))
+		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+	}
+	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
+	s.send(eve, chat, "afterwards")
+	if got := s.friends(kim); len(got) != 1 || got[0].UserId != "aunt" || len(s.friends(eve))+len(s.texts(kim, chat)) > 0 {
+		t.Errorf("kim has %d friends and reads %q, want only the aunt", len(got), s.texts(kim, chat))
+	}
+}
+
+func (s *server) friends(c entity.Caller) []*pb.Friend {
+	return do[*pb.ListFriendsResponse](s, c, "Friends.List", &pb.ListFriendsRequest{}).Friends
+}
+
+func TestWhoHasPosedAsAMinorLosesTheirFriendsAmongMinors(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	mia, _ := s.born("mia", "2011-06-15")
+	ann, _ := s.born("ann", adult)
+	for _, c := range []entity.Caller{kim, mia, ann} {
+		if do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User}); c != mia {
+			do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
+		}
+	}
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	s.try(mia, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
+	if got := s.friends(eve); len(got) != 1 || got[0].UserId != "ann" || len(s.friends(kim)) > 0 {
+		t.Errorf("eve has the friends %v, want only the adult", got)
+	}
+}

@@ -1511,7 +1511,8 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	BecameMinor   bool                   `protobuf:"varint,2,opt,name=became_minor,json=becameMinor,proto3" json:"became_minor,omitempty"` // They were not known to be one. What strangers have begun with them ends.
+	BecameMinor   bool                   `protobuf:"varint,2,opt,name=became_minor,json=becameMinor,proto3" json:"became_minor,omitempty"`      // They were not known to be one. What strangers have begun with them ends.
+	PosedAsMinor  bool                   `protobuf:"varint,3,opt,name=posed_as_minor,json=posedAsMinor,proto3" json:"posed_as_minor,omitempty"` // A correction says that they are an adult. Their friendships with minors end.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1556,6 +1557,13 @@ func (x *AgeChanged) GetBand() AgeBand {
 func (x *AgeChanged) GetBecameMinor() bool {
 	if x != nil {
 		return x.BecameMinor
+	}
+	return false
+}
+
+func (x *AgeChanged) GetPosedAsMinor() bool {
+	if x != nil {
+		return x.PosedAsMinor
 	}
 	return false
 }
@@ -2041,11 +2049,12 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x14DeviceRefusalRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"-\n" +
 	"\x15DeviceRefusalResponse\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until\"b\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\"\x88\x01\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12!\n" +
-	"\fbecame_minor\x18\x02 \x01(\bR\vbecameMinor:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xf8\x01\n" +
+	"\fbecame_minor\x18\x02 \x01(\bR\vbecameMinor\x12$\n" +
+	"\x0eposed_as_minor\x18\x03 \x01(\bR\fposedAsMinor:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xf8\x01\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +

@@ -581,6 +581,7 @@ func (m *AgeChanged) CloneVT() *AgeChanged {
 	r := new(AgeChanged)
 	r.Band = m.Band
 	r.BecameMinor = m.BecameMinor
+	r.PosedAsMinor = m.PosedAsMinor
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2081,6 +2082,16 @@ func (m *AgeChanged) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.PosedAsMinor {
+		i--
+		if m.PosedAsMinor {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.BecameMinor {
 		i--
 		if m.BecameMinor {
@@ -2877,6 +2888,9 @@ func (m *AgeChanged) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Band))
 	}
 	if m.BecameMinor {
+		n += 2
+	}
+	if m.PosedAsMinor {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -5872,6 +5886,26 @@ func (m *AgeChanged) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.BecameMinor = bool(v != 0)
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PosedAsMinor", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.PosedAsMinor = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -602,6 +602,7 @@ type Conversation struct {
 	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
 	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
 	Silent        uint32 `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
+	ProtectedAt   uint64 `protobuf:"varint,23,opt,name=protected_at,json=protectedAt,proto3" json:"protected_at,omitempty"` // Seq of the event with which protected_by has last ceased to be empty.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -786,6 +787,13 @@ func (x *Conversation) GetBegins() uint64 {
 func (x *Conversation) GetSilent() uint32 {
 	if x != nil {
 		return x.Silent
+	}
+	return 0
+}
+
+func (x *Conversation) GetProtectedAt() uint64 {
+	if x != nil {
+		return x.ProtectedAt
 	}
 	return 0
 }
@@ -1135,7 +1143,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf6\x06\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x99\a\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1164,7 +1172,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x06erased\x18\x13 \x01(\rR\x06erased\x12\x17\n" +
 	"\apage_of\x18\x14 \x01(\tR\x06pageOf\x12\x16\n" +
 	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
-	"\x06silent\x18\x16 \x01(\rR\x06silent\"J\n" +
+	"\x06silent\x18\x16 \x01(\rR\x06silent\x12!\n" +
+	"\fprotected_at\x18\x17 \x01(\x04R\vprotectedAt\"J\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

@@ -161,6 +161,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.PageOf = m.PageOf
 	r.Begins = m.Begins
 	r.Silent = m.Silent
+	r.ProtectedAt = m.ProtectedAt
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -600,6 +601,13 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ProtectedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ProtectedAt))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb8
 	}
 	if m.Silent != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Silent))
@@ -1228,6 +1236,9 @@ func (m *Conversation) SizeVT() (n int) {
 	}
 	if m.Silent != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Silent))
+	}
+	if m.ProtectedAt != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ProtectedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2485,6 +2496,25 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Silent |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 23:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ProtectedAt", wireType)
+			}
+			m.ProtectedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ProtectedAt |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

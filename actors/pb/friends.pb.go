@@ -140,7 +140,7 @@ func (x FriendChanged_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendChanged_State.Descriptor instead.
 func (FriendChanged_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type FriendRules_Rule int32
@@ -198,7 +198,7 @@ func (x FriendRules_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendRules_Rule.Descriptor instead.
 func (FriendRules_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type FriendRulesRequest struct {
@@ -1571,6 +1571,102 @@ func (*FriendToldResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
 }
 
+type ReviewFriendsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Posed         bool                   `protobuf:"varint,1,opt,name=posed,proto3" json:"posed,omitempty"`     // The user is an adult who has posed as a minor; false: the other way round.
+	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"` // The requests are done.
+	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`     // The last user number of the page before.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFriendsRequest) Reset() {
+	*x = ReviewFriendsRequest{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFriendsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFriendsRequest) ProtoMessage() {}
+
+func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFriendsRequest.ProtoReflect.Descriptor instead.
+func (*ReviewFriendsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ReviewFriendsRequest) GetPosed() bool {
+	if x != nil {
+		return x.Posed
+	}
+	return false
+}
+
+func (x *ReviewFriendsRequest) GetFriends() bool {
+	if x != nil {
+		return x.Friends
+	}
+	return false
+}
+
+func (x *ReviewFriendsRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ReviewFriendsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFriendsResponse) Reset() {
+	*x = ReviewFriendsResponse{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFriendsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFriendsResponse) ProtoMessage() {}
+
+func (x *ReviewFriendsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFriendsResponse.ProtoReflect.Descriptor instead.
+func (*ReviewFriendsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
+}
+
 type EndFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number; 0: earlier attempts.
@@ -1580,7 +1676,7 @@ type EndFriendRequest struct {
 
 func (x *EndFriendRequest) Reset() {
 	*x = EndFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1688,7 @@ func (x *EndFriendRequest) String() string {
 func (*EndFriendRequest) ProtoMessage() {}
 
 func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1701,7 @@ func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndFriendRequest.ProtoReflect.Descriptor instead.
 func (*EndFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EndFriendRequest) GetUser() uint64 {
@@ -1623,7 +1719,7 @@ type EndFriendResponse struct {
 
 func (x *EndFriendResponse) Reset() {
 	*x = EndFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1731,7 @@ func (x *EndFriendResponse) String() string {
 func (*EndFriendResponse) ProtoMessage() {}
 
 func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1744,7 @@ func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndFriendResponse.ProtoReflect.Descriptor instead.
 func (*EndFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
 }
 
 // FriendChanged tells the user's devices what somebody is to them now.
@@ -1662,7 +1758,7 @@ type FriendChanged struct {
 
 func (x *FriendChanged) Reset() {
 	*x = FriendChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1770,7 @@ func (x *FriendChanged) String() string {
 func (*FriendChanged) ProtoMessage() {}
 
 func (x *FriendChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1783,7 @@ func (x *FriendChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendChanged.ProtoReflect.Descriptor instead.
 func (*FriendChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FriendChanged) GetUserId() string {
@@ -1713,7 +1809,7 @@ type FriendRulesChanged struct {
 
 func (x *FriendRulesChanged) Reset() {
 	*x = FriendRulesChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1821,7 @@ func (x *FriendRulesChanged) String() string {
 func (*FriendRulesChanged) ProtoMessage() {}
 
 func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1834,7 @@ func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesChanged.ProtoReflect.Descriptor instead.
 func (*FriendRulesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
 }
 
 // FriendTagged tells the user's devices that a friend has another star or other tags: List returns them.
@@ -1751,7 +1847,7 @@ type FriendTagged struct {
 
 func (x *FriendTagged) Reset() {
 	*x = FriendTagged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1859,7 @@ func (x *FriendTagged) String() string {
 func (*FriendTagged) ProtoMessage() {}
 
 func (x *FriendTagged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1872,7 @@ func (x *FriendTagged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendTagged.ProtoReflect.Descriptor instead.
 func (*FriendTagged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FriendTagged) GetUserId() string {
@@ -1798,7 +1894,7 @@ type FriendRules struct {
 
 func (x *FriendRules) Reset() {
 	*x = FriendRules{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1906,7 @@ func (x *FriendRules) String() string {
 func (*FriendRules) ProtoMessage() {}
 
 func (x *FriendRules) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1919,7 @@ func (x *FriendRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules.ProtoReflect.Descriptor instead.
 func (*FriendRules) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FriendRules) GetRule() FriendRules_Rule {
@@ -1862,7 +1958,7 @@ type PendingFriend struct {
 
 func (x *PendingFriend) Reset() {
 	*x = PendingFriend{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1970,7 @@ func (x *PendingFriend) String() string {
 func (*PendingFriend) ProtoMessage() {}
 
 func (x *PendingFriend) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +1983,7 @@ func (x *PendingFriend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFriend.ProtoReflect.Descriptor instead.
 func (*PendingFriend) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PendingFriend) GetUserId() string {
@@ -1942,7 +2038,7 @@ type FriendAttempts struct {
 
 func (x *FriendAttempts) Reset() {
 	*x = FriendAttempts{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2050,7 @@ func (x *FriendAttempts) String() string {
 func (*FriendAttempts) ProtoMessage() {}
 
 func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2063,7 @@ func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts.ProtoReflect.Descriptor instead.
 func (*FriendAttempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FriendAttempts) GetAttempts() []*FriendAttempts_Attempt {
@@ -1992,7 +2088,7 @@ type FriendSide struct {
 
 func (x *FriendSide) Reset() {
 	*x = FriendSide{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2100,7 @@ func (x *FriendSide) String() string {
 func (*FriendSide) ProtoMessage() {}
 
 func (x *FriendSide) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2113,7 @@ func (x *FriendSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendSide.ProtoReflect.Descriptor instead.
 func (*FriendSide) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FriendSide) GetUserId() string {
@@ -2065,7 +2161,7 @@ type FriendRules_Question struct {
 
 func (x *FriendRules_Question) Reset() {
 	*x = FriendRules_Question{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2173,7 @@ func (x *FriendRules_Question) String() string {
 func (*FriendRules_Question) ProtoMessage() {}
 
 func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2186,7 @@ func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules_Question.ProtoReflect.Descriptor instead.
 func (*FriendRules_Question) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
 }
 
 func (x *FriendRules_Question) GetText() string {
@@ -2118,7 +2214,7 @@ type FriendAttempts_Attempt struct {
 
 func (x *FriendAttempts_Attempt) Reset() {
 	*x = FriendAttempts_Attempt{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2226,7 @@ func (x *FriendAttempts_Attempt) String() string {
 func (*FriendAttempts_Attempt) ProtoMessage() {}
 
 func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2239,7 @@ func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts_Attempt.ProtoReflect.Descriptor instead.
 func (*FriendAttempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36, 0}
 }
 
 func (x *FriendAttempts_Attempt) GetUser() uint64 {
@@ -2266,7 +2362,12 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\x122\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1c.kith.v1.FriendChanged.StateR\x05state\x120\n" +
 	"\arequest\x18\x04 \x01(\v2\x16.kith.v1.PendingFriendR\arequest\"\x14\n" +
-	"\x12FriendToldResponse\"&\n" +
+	"\x12FriendToldResponse\"\\\n" +
+	"\x14ReviewFriendsRequest\x12\x14\n" +
+	"\x05posed\x18\x01 \x01(\bR\x05posed\x12\x18\n" +
+	"\afriends\x18\x02 \x01(\bR\afriends\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\x17\n" +
+	"\x15ReviewFriendsResponse\"&\n" +
 	"\x10EndFriendRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x13\n" +
 	"\x11EndFriendResponse\"\xbd\x01\n" +
@@ -2320,7 +2421,7 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\x95\t\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\xec\t\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12U\n" +
 	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12F\n" +
@@ -2339,7 +2440,8 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06Decide\x12\x1c.kith.v1.DecideFriendRequest\x1a\x1d.kith.v1.DecideFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12K\n" +
 	"\x04Told\x12\x1a.kith.v1.FriendToldRequest\x1a\x1b.kith.v1.FriendToldResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
+	"\x06Review\x12\x1d.kith.v1.ReviewFriendsRequest\x1a\x1e.kith.v1.ReviewFriendsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12H\n" +
 	"\x03End\x12\x19.kith.v1.EndFriendRequest\x1a\x1a.kith.v1.EndFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2356,7 +2458,7 @@ func file_actors_feature_friends_friends_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_friends_friends_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(DecideFriendRequest_Decision)(0),  // 0: kith.v1.DecideFriendRequest.Decision
 	(FriendChanged_State)(0),           // 1: kith.v1.FriendChanged.State
@@ -2388,33 +2490,35 @@ var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(*DecideFriendResponse)(nil),       // 27: kith.v1.DecideFriendResponse
 	(*FriendToldRequest)(nil),          // 28: kith.v1.FriendToldRequest
 	(*FriendToldResponse)(nil),         // 29: kith.v1.FriendToldResponse
-	(*EndFriendRequest)(nil),           // 30: kith.v1.EndFriendRequest
-	(*EndFriendResponse)(nil),          // 31: kith.v1.EndFriendResponse
-	(*FriendChanged)(nil),              // 32: kith.v1.FriendChanged
-	(*FriendRulesChanged)(nil),         // 33: kith.v1.FriendRulesChanged
-	(*FriendTagged)(nil),               // 34: kith.v1.FriendTagged
-	(*FriendRules)(nil),                // 35: kith.v1.FriendRules
-	(*PendingFriend)(nil),              // 36: kith.v1.PendingFriend
-	(*FriendAttempts)(nil),             // 37: kith.v1.FriendAttempts
-	(*FriendSide)(nil),                 // 38: kith.v1.FriendSide
-	(*FriendRules_Question)(nil),       // 39: kith.v1.FriendRules.Question
-	(*FriendAttempts_Attempt)(nil),     // 40: kith.v1.FriendAttempts.Attempt
-	(*Friend)(nil),                     // 41: kith.v1.Friend
+	(*ReviewFriendsRequest)(nil),       // 30: kith.v1.ReviewFriendsRequest
+	(*ReviewFriendsResponse)(nil),      // 31: kith.v1.ReviewFriendsResponse
+	(*EndFriendRequest)(nil),           // 32: kith.v1.EndFriendRequest
+	(*EndFriendResponse)(nil),          // 33: kith.v1.EndFriendResponse
+	(*FriendChanged)(nil),              // 34: kith.v1.FriendChanged
+	(*FriendRulesChanged)(nil),         // 35: kith.v1.FriendRulesChanged
+	(*FriendTagged)(nil),               // 36: kith.v1.FriendTagged
+	(*FriendRules)(nil),                // 37: kith.v1.FriendRules
+	(*PendingFriend)(nil),              // 38: kith.v1.PendingFriend
+	(*FriendAttempts)(nil),             // 39: kith.v1.FriendAttempts
+	(*FriendSide)(nil),                 // 40: kith.v1.FriendSide
+	(*FriendRules_Question)(nil),       // 41: kith.v1.FriendRules.Question
+	(*FriendAttempts_Attempt)(nil),     // 42: kith.v1.FriendAttempts.Attempt
+	(*Friend)(nil),                     // 43: kith.v1.Friend
 }
 var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.FriendRulesResponse.rule:type_name -> kith.v1.FriendRules.Rule
 	2,  // 1: kith.v1.SetFriendRulesRequest.rule:type_name -> kith.v1.FriendRules.Rule
 	6,  // 2: kith.v1.SetFriendRulesRequest.questions:type_name -> kith.v1.FriendQuestion
-	41, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
-	36, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
+	43, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
+	38, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
 	0,  // 5: kith.v1.DecideFriendRequest.decision:type_name -> kith.v1.DecideFriendRequest.Decision
-	36, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
+	38, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 7: kith.v1.FriendToldRequest.state:type_name -> kith.v1.FriendChanged.State
-	36, // 8: kith.v1.FriendToldRequest.request:type_name -> kith.v1.PendingFriend
+	38, // 8: kith.v1.FriendToldRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 9: kith.v1.FriendChanged.state:type_name -> kith.v1.FriendChanged.State
 	2,  // 10: kith.v1.FriendRules.rule:type_name -> kith.v1.FriendRules.Rule
-	39, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
-	40, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
+	41, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
+	42, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
 	3,  // 13: kith.v1.Friends.Rules:input_type -> kith.v1.FriendRulesRequest
 	5,  // 14: kith.v1.Friends.SetRules:input_type -> kith.v1.SetFriendRulesRequest
 	8,  // 15: kith.v1.Friends.Ask:input_type -> kith.v1.AskFriendRequest
@@ -2428,23 +2532,25 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	24, // 23: kith.v1.Friends.Knock:input_type -> kith.v1.KnockFriendRequest
 	26, // 24: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
 	28, // 25: kith.v1.Friends.Told:input_type -> kith.v1.FriendToldRequest
-	30, // 26: kith.v1.Friends.End:input_type -> kith.v1.EndFriendRequest
-	4,  // 27: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
-	7,  // 28: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
-	9,  // 29: kith.v1.Friends.Ask:output_type -> kith.v1.AskFriendResponse
-	11, // 30: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
-	13, // 31: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
-	15, // 32: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
-	17, // 33: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
-	19, // 34: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
-	21, // 35: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
-	23, // 36: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
-	25, // 37: kith.v1.Friends.Knock:output_type -> kith.v1.KnockFriendResponse
-	27, // 38: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
-	29, // 39: kith.v1.Friends.Told:output_type -> kith.v1.FriendToldResponse
-	31, // 40: kith.v1.Friends.End:output_type -> kith.v1.EndFriendResponse
-	27, // [27:41] is the sub-list for method output_type
-	13, // [13:27] is the sub-list for method input_type
+	30, // 26: kith.v1.Friends.Review:input_type -> kith.v1.ReviewFriendsRequest
+	32, // 27: kith.v1.Friends.End:input_type -> kith.v1.EndFriendRequest
+	4,  // 28: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
+	7,  // 29: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
+	9,  // 30: kith.v1.Friends.Ask:output_type -> kith.v1.AskFriendResponse
+	11, // 31: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
+	13, // 32: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
+	15, // 33: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
+	17, // 34: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
+	19, // 35: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
+	21, // 36: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
+	23, // 37: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
+	25, // 38: kith.v1.Friends.Knock:output_type -> kith.v1.KnockFriendResponse
+	27, // 39: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
+	29, // 40: kith.v1.Friends.Told:output_type -> kith.v1.FriendToldResponse
+	31, // 41: kith.v1.Friends.Review:output_type -> kith.v1.ReviewFriendsResponse
+	33, // 42: kith.v1.Friends.End:output_type -> kith.v1.EndFriendResponse
+	28, // [28:43] is the sub-list for method output_type
+	13, // [13:28] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -2463,7 +2569,7 @@ func file_actors_feature_friends_friends_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_friends_friends_proto_rawDesc), len(file_actors_feature_friends_friends_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,7 +27,7 @@ func (d *driver) erase(steps int) {
 		d.confide(who, entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool))
 		all = append(all, who)
 	}
-	suspended := d.signer(d.pick(signers...)) // Their address is barred when they go.
+	suspended := d.signer(signers[0]) // Their address is barred when they go.
 	d.submit(suspended, "Users.Suspend", &pb.SuspendUserRequest{UserId: suspended.User, Reason: "spam"})
 	all = append(all, suspended)
 	var copied *backup

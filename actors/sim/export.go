@@ -66,7 +66,7 @@ func (t *talk) readableBy(user string) (all []string) {
 	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
 		if t.may(user, seq) && !t.gone[seq] {
 			text := t.text(user, seq).GetText().GetText()
-			if t.protected() && t.said[seq].by != user {
+			if t.binds(user) && t.said[seq].by != user {
 				text = ""
 			}
 			all = append(all, fmt.Sprintf("%d %v %s", seq, t.said[seq].content == nil, text))

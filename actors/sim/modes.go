@@ -12,6 +12,7 @@ import (
 type privacy struct {
 	discreet map[string]bool // by user id
 	wishes   map[string]bool // who wants a direct conversation to be protected, by user id
+	since    uint64          // the seq at which it has last become protected
 	secured  bool            // a group or a channel is protected
 }
 
@@ -20,7 +21,10 @@ func newPrivacy() privacy {
 }
 
 // protects learns that somebody wants a conversation to be protected, or no longer wants it.
-func (o *oracle) protects(t *talk, by string, e *pb.ProtectionChanged) {
+func (o *oracle) protects(t *talk, by string, seq uint64, e *pb.ProtectionChanged) {
+	if !t.protected() {
+		t.privacy.since = seq
+	}
 	if t.pair.people == nil {
 		t.privacy.secured = e.On
 	} else {
@@ -38,6 +42,14 @@ func (t *talk) protected() bool {
 		}
 	}
 	return t.privacy.secured
+}
+
+// binds reports whether the protection holds for a user. It does not if it has begun behind their closed side.
+func (t *talk) binds(user string) bool {
+	heard := slices.ContainsFunc(t.members[user], func(in interval) bool {
+		return in.through == 0 || in.from <= in.through && in.through >= t.privacy.since
+	})
+	return t.protected() && (t.pair.people == nil || heard || t.privacy.wishes[user])
 }
 
 // hushed describes a signal that shows what somebody reads or types to or of a discreet person, or

@@ -169,7 +169,7 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 			t.leave(user, e.Seq)
 		}
 	case *pb.ProtectionChanged:
-		o.protects(t, e.By, b)
+		o.protects(t, e.By, e.Seq, b)
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
 	case *pb.MessageSent:

@@ -37,12 +37,14 @@ func (d *driver) signIn() {
 	more := []proto.Message{
 		&pb.BeginAttemptRequest{Name: name, Id: 1},
 		&pb.TryCodeRequest{Name: name, Id: 1, Right: d.one(2)},
-		&pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true},
 		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
 		&pb.RotateRequest{Login: first.Id},
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+d.pick(" then", " now")), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
+	}
+	if who.User != signers[0] { // That one is erased, and the gateway reserves nothing for such a person.
+		more = append(more, &pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})
 	}
 	d.planned = append(d.planned,
 		d.own(who, &pb.EnterRequest{First: first, Create: true}),

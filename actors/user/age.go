@@ -27,8 +27,9 @@ var (
 		About: "requires people to say when they were born before they can use the server, unless their token has the claim birthdate. " +
 			"Only their age band is stored. If it is false, nothing is, and the other settings about ages have no effect."})
 	LeastAge = entity.NewCount("least_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
-		In:    map[string]int{"kaliu": 14, "baba": 13},
-		About: "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
+		In:       map[string]int{"kaliu": 14, "baba": 13},
+		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},
+		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
 	AgeRetry = entity.NewSpan("age_retry", 24*time.Hour, entity.Setting[time.Duration]{Least: time.Minute, Most: 30 * 24 * time.Hour,
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )

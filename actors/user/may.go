@@ -31,6 +31,8 @@ type Other struct {
 	// Saved reports whether the user has their phone number in the address book. It only counts for
 	// FIND_BY_NUMBER.
 	Saved bool
+	// Unchosen makes a friend whom only a rule of the user has let in count as none.
+	Unchosen bool
 }
 
 // A Decision says whether somebody may do something, and why.
@@ -148,13 +150,13 @@ func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
 	case audience <= pb.Audience_ACQUAINTED && other.Acquainted, audience <= pb.Audience_CONTACTS && other.Saved:
 		return true
 	}
-	return IsFriend(v, other.Caller) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
+	f, ok := Friends.Get(v, pb.FriendKey{User: other.Number})
+	return ok && f.UserId == other.User && !(other.Unchosen && f.ByRule) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
 }
 
 // IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
-	f, _ := Friends.Get(v, pb.FriendKey{User: other.Number})
-	return (f.GetUserId() == other.User && !f.ByRule || contact(v, other) != nil || isGuardian(v, other)) && !HasBlocked(v, other)
+	return belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other)
 }
 
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
@@ -198,9 +200,9 @@ func Approached(v entity.Viewer, other Other, act pb.Act) Approach {
 	}
 }
 
-// Ignores reports whether the user would hear nothing of somebody who has nothing to do with them.
+// Ignores reports whether the user would hear nothing of somebody, if only those counted whom they have chosen.
 func Ignores(v entity.Viewer, id string, act pb.Act) bool {
-	return Approached(v, Other{Caller: PersonOf(v, id)}, act) == Ignored
+	return Approached(v, Other{Caller: PersonOf(v, id), Unchosen: true}, act) == Ignored
 }
 
 // Ordinarily reports whether somebody could do something if the user had neither blocked nor

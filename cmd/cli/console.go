@@ -107,7 +107,7 @@ func (n *node) notices() (all []monitor.Notice) {
 	if later := n.restartDue.Load(); later != nil && len(*later) > 0 {
 		all = append(all, monitor.Notice{What: "Some changed settings need a restart", Why: strings.Join(*later, ", "), Page: "configuration"})
 	}
-	return all
+	return append(all, n.remains()...)
 }
 
 // urlPath finds what follows the host of an address. Some webhooks have their secret there.

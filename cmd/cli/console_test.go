@@ -202,6 +202,23 @@ func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
 	}
 }
 
+func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
+	s := serve(t, t.TempDir())
+	p, backup := s.consolePage(t), filepath.Join(s.backups, "old")
+	for _, c := range []struct {
+		user string
+		age  time.Duration
+		want int
+	}{{"ann", 29 * 24 * time.Hour, 0}, {"ann@example.org", 31 * 24 * time.Hour, 2}} {
+		s.do(t, c.user, "Profiles.Change", `{"first_name":"Ann"}`, new(any))
+		must(t, errors.Join(os.MkdirAll(backup, 0o700), os.Chtimes(backup, time.Time{}, time.Now().Add(-c.age))))
+		said := p.ask("/admin/overview", "{}")
+		if n := strings.Count(said, "look like mail") + strings.Count(said, "older than 30 days"); n != c.want || strings.Contains(said, c.user+`"`) {
+			t.Errorf("%d warnings, want %d: %.500s", n, c.want, said)
+		}
+	}
+}
+
 func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.do(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))

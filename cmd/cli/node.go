@@ -78,6 +78,7 @@ type node struct {
 	shown        atomic.Pointer[Config]
 	restartDue   atomic.Pointer[[]string]
 	reloadFailed atomic.Bool
+	personal     sync.Map // has the names of the tenants whose user ids say who people are
 
 	keyFiles map[string]string // the last keyFileStates; only used by reloads
 }
@@ -239,7 +240,7 @@ func (n *node) verifier() (*auth.Verifier, error) {
 	}
 	v, err := auth.NewVerifier(tenants, n.host.Now)
 	if err == nil {
-		v.Latest = n.host.Latest
+		v.Latest, v.Personal = n.host.Latest, n.personalIDs
 	}
 	return v, err
 }

@@ -84,6 +84,9 @@ type Verifier struct {
 	// that are valid at any time from now to Latest are accepted. Nil means that the clock
 	// is correct. Set it before the first call of Verify.
 	Latest func() time.Time
+	// Personal is told the name of a tenant whose token has a mail address or a phone number as its user
+	// id. It may be nil. Set it before the first call of Verify.
+	Personal func(tenant string)
 
 	changing sync.Mutex               // held by Replace
 	tenants  atomic.Pointer[[]Tenant] // sorted by name; immutable, replaced as a whole
@@ -251,6 +254,9 @@ func (v *Verifier) verify(token string) (verified, *entity.Error) {
 	caller, refused := tenant.caller(claims)
 	if refused != nil {
 		return verified{}, refused
+	}
+	if _, number := entity.ParsePhoneNumber(caller.User); v.Personal != nil && (number || strings.Contains(caller.User, "@")) {
+		v.Personal(tenant.Name)
 	}
 	born, refused := birthDate(claims)
 	if refused != nil {

@@ -388,3 +388,17 @@ story('how somebody looks to a person counts an old group that they share', asyn
   await ann.page.getByRole('button', { name: 'Show' }).click();
   await seen.getByText('Message', { exact: true }).waitFor();
 });
+
+story('whoever was added to a group is a stranger there until they write', async (world) => {
+  const [ann, bob, cat] = [await world.person('Ann'), await world.reader('Bob'), await world.reader('Cat')];
+  await world.direct(bob, cat);
+  await cat.says(await world.direct(cat, bob), 'hello');
+  const group = await world.group('Choir', bob, ann);
+  await bob.call('Groups.Invite', { conversation_id: group, user_ids: [cat.id] });
+  await ann.row('Choir').waitFor();
+  await ann.page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
+  await ann.page.getByRole('button', { name: /^Cat/ }).first().click();
+  await ann.page.getByRole('button', { name: 'Send a request' }).waitFor();
+  await cat.says(group, 'hello');
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).waitFor();
+});

@@ -135,6 +135,7 @@ story('who did not ask for a copy of their data stops it, and signs out who did'
   const ann = await world.person('Ann');
   await ann.call('Accounts.Export', { request_id: 'thief' });
   await ann.page.getByRole('dialog', { name: 'Was this you?' }).waitFor();
+  await ann.page.reload(); // That is no answer.
   await ann.page.getByRole('button', { name: 'That was not me' }).click();
   await ann.page.getByRole('dialog', { name: 'The copy was stopped' }).waitFor();
   assert.deepEqual(await ann.call('Accounts.Exported', {}), {});

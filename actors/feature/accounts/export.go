@@ -12,7 +12,7 @@ import (
 var (
 	exportDelay = entity.NewSpan("export_delay", day, entity.Setting[time.Duration]{Least: 0, Most: 7 * day,
 		In:    map[string]time.Duration{"dev": 0, "bench": 0},
-		About: "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one.",
+		About: "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
 		Check: protects})
 	exportWindow = entity.NewSpan("export_window", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})

@@ -157,8 +157,8 @@ func set(tx *entity.Tx, age *pb.Age) {
 	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil {
 		return
 	}
-	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected(), old.GetWasFrozen()
-	wasMinor := user.Minor(tx)
+	wasMinor, corrects := user.Minor(tx), age.Corrected
+	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected() || corrects, old.GetWasFrozen()
 	user.Ages.Put(tx, age)
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
 		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
@@ -166,7 +166,7 @@ func set(tx *entity.Tx, age *pb.Age) {
 		tx.CancelTold(nil, &pb.TurnAgeRequest{})
 	}
 	if old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, BecameMinor: !wasMinor && user.Minor(tx)})
+		tx.Emit(&pb.AgeChanged{Band: age.Band, BecameMinor: !wasMinor && user.Minor(tx), PosedAsMinor: wasMinor && corrects && !user.Minor(tx)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})

@@ -74,6 +74,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
 	}
+	age.Corrected = true
 	set(tx, age)
 	decide(tx, true)
 	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})

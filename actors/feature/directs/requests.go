@@ -13,6 +13,7 @@ var maxRequestMessages = entity.NewCount("max_request_messages", 3, entity.Setti
 	About: "bounds the messages that somebody can send to a person who has not accepted their request. 3: enough to say who they are and what they want."})
 
 var maxRequests = entity.NewCount("max_requests_per_day", 50, entity.Setting[int]{Unit: "people", Least: 1, Most: 1_000_000,
+	In:    map[string]int{"bench": 1_000_000},
 	About: "bounds the strangers whom somebody can ask for a direct conversation in a day. 50: more than anybody meets."})
 
 var requestsMade = entity.OneRow[pb.RequestsMade]()

@@ -66,9 +66,10 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb
 	tellPair(tx, other.User, &pb.DecideFriendRequest{Decision: decision, Request: theirs})
 }
 
-// tellPair tells the pair what the caller, who is the user of this entity, has decided.
+// tellPair tells the pair what the user of this entity has decided.
 func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
-	req.By, req.About = tx.Caller().User, other
+	account, _ := user.Accounts.Get(tx)
+	req.By, req.About = account.GetUserId(), other
 	user.LeadsToPair(tx, req.By, other)
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(req.By, other)), req)
 }
@@ -250,19 +251,5 @@ func blocked(tx *entity.Tx, e *pb.PersonBlocked) error {
 
 func unblocked(tx *entity.Tx, e *pb.PersonUnblocked) error {
 	tellPair(tx, e.UserId, &pb.DecideFriendRequest{Decision: pb.DecideFriendRequest_UNBLOCK})
-	return nil
-}
-
-// becameMinor deletes the requests of strangers. The pair is not told, as after a request that has ended.
-func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.BecameMinor {
-		return nil
-	}
-	for key, p := range pending.Scan(tx, nil) {
-		if !p.Sent && user.Ignores(tx, p.UserId, pb.Act_SEND_MESSAGE) {
-			pending.Delete(tx, key) // Its timer finds nothing.
-			tx.Emit(&pb.FriendChanged{UserId: p.UserId, State: pb.FriendChanged_NO_FRIEND})
-		}
-	}
 	return nil
 }

@@ -29,7 +29,8 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Command(tag),
 	entity.After(blocked),
 	entity.After(unblocked),
-	entity.After(becameMinor),
+	entity.After(ageChanged),
+	entity.Command(review),
 
 	entity.Command(decide),
 	entity.Command(told),

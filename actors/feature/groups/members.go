@@ -6,6 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // members returns a page of members in the order of their user numbers, because this order
@@ -83,6 +84,8 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
+	case conversation.HidesMembers(tx) && req.Role > them.Role && len(user.WithoutBlockers(tx, []*pb.Member{them})) == 0: // Everybody would see them.
+		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	if them.Role < pb.Role_ADMIN {
 		if err := requireRoomForAdmin(tx, info); err != nil {

@@ -58,6 +58,9 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 	if len(before) == len(info.ProtectedBy) {
 		return resp, nil // Nothing changes, so there is no event.
 	}
+	if len(before) == 0 {
+		info.ProtectedAt = tx.Head().Seq + 1
+	}
 	conversation.Info.Put(tx, info)
 	tx.Emit(&pb.ProtectionChanged{On: req.On, Protected: resp.Protected})
 	return resp, nil

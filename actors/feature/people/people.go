@@ -96,7 +96,7 @@ func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.
 	seen, _ := user.LastSeen.Get(v)
 	card.Presence = &pb.PersonPresence{Online: v.Online(), LastSeen: seen.GetAt(), Status: seen.GetStatus()}
 	if d := decide(pb.Act_SEE_PRESENCE); !d.Allowed {
-		if d.Since != 0 { // As if the user had never come back since the block, so that nothing shows it.
+		if d.Since != 0 && (v.Online() || seen.GetAt() > d.Since) { // As if the user had never come back since the block, so that nothing shows it.
 			card.Presence = &pb.PersonPresence{LastSeen: d.Since}
 		}
 		card.Presence = user.Roughly(v.Now(), card.Presence)

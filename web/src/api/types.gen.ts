@@ -976,6 +976,8 @@ export interface AgeChanged {
   band?: AgeBand;
   /** They were not known to be one. What strangers have begun with them ends. */
   became_minor?: boolean;
+  /** A correction says that they are an adult. Their friendships with minors end. */
+  posed_as_minor?: boolean;
 }
 
 /** A DoubtedPerson is somebody who may be too young. */

@@ -27,7 +27,7 @@ export function Outside({ conversation: conversation_id }: { conversation: numbe
   }, [conversation_id, open.value, parted.value]);
   const join = () => void post('Groups.Join', { conversation_id }).then(soon, () => {});
   const was = parted.value.get(conversation_id);
-  useEffect(() => { if (was?.direct) go('#/'); }, [was]); // A request that was declined or blocked.
+  useEffect(() => { if (was?.unsaid) go('#/'); }, [was]); // A request that was declined or blocked, or a page.
   const joinable = group.value && !group.value.role;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
   const decline = () => {

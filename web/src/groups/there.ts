@@ -44,12 +44,12 @@ export function howMany(d: Dialog): string {
 }
 
 /** Parted is why the person is no longer in a chat in which they were. */
-export interface Parted { name: string; why: 'removed' | 'dissolved' | 'left'; direct: boolean }
+export interface Parted { name: string; why: 'removed' | 'dissolved' | 'left'; unsaid: boolean }
 export const parted = signal<ReadonlyMap<number, Parted>>(new Map());
 
 function part(conversation: number, why: Parted['why']) {
   const d = dialog(conversation);
-  if (d && !parted.value.has(conversation)) parted.value = new Map(parted.value).set(conversation, { name: titleOf(d), why, direct: !!d.peer });
+  if (d && !parted.value.has(conversation)) parted.value = new Map(parted.value).set(conversation, { name: titleOf(d), why, unsaid: Boolean(d.peer || d.info?.page_of) });
 }
 
 hear((event) => {

@@ -109,9 +109,9 @@ function One({ id }: { id: string }) {
       <header class="bar"><a class="icon up" ref={back} href="#/people" aria-label={t.back}><Icon name="back" /></a><h1 class="who cut grow" dir="auto">{nameOf(p)}</h1></header>
       <div class="scroll"><div class="page about">
         <aside class="seen"><div class="card"><Portrait person={p}>
-          <button class="button main" disabled={!direct && !open.value} onClick={() => void openDirect(id, inCommon(id)[0]?.conversation_id)}><Icon name="chats" small />{direct || p.may_write ? t.message : say.sendRequest}</button>
+          {!p.gone && <button class="button main" disabled={!direct && !open.value} onClick={() => void openDirect(id, inCommon(id)[0]?.conversation_id)}><Icon name="chats" small />{direct || p.may_write ? t.message : say.sendRequest}</button>}
         </Portrait></div></aside>
-        <div class="sheet"><Rows><Ways id={id} /></Rows><InCommon user={id} /></div>
+        {!p.gone && <div class="sheet"><Rows><Ways id={id} /></Rows><InCommon user={id} /></div>}
       </div></div>
     </section>
   );

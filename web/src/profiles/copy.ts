@@ -13,23 +13,23 @@ export const copy = mine<ExportedResponse>({
 });
 
 const place = 'kith-copy';
-let memory = '';
+let shown = ''; // During this visit.
 
-/** news is once what this device has not said yet. */
-function news(what: string): boolean {
-  try {
-    memory = localStorage.getItem(place) ?? memory;
-    localStorage.setItem(place, what);
-  } catch { /* It is said once for each visit. */ }
-  const fresh = memory !== what;
-  memory = what;
-  return fresh;
+function answered(): string | null {
+  try { return localStorage.getItem(place); } catch { return null; }
+}
+
+/** answer keeps the warning that is shown from coming back. Closing the page does not. */
+export function answer() {
+  try { localStorage.setItem(place, shown); } catch { /* It is said once for each visit. */ }
 }
 
 effect(() => {
   const { times, operator_at: operator } = copy.value;
   const stranger = times && times.device_id !== session()?.device;
-  if ((stranger || operator) && news(`${stranger ? times.from : ''} ${operator ?? ''}`)) {
+  const news = `${stranger ? times.from : ''} ${operator ?? ''}`;
+  if ((stranger || operator) && news !== shown && news !== answered()) {
+    shown = news;
     void import('../rights/copied.tsx').then((m) => (stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!)));
   }
 });

@@ -51,7 +51,7 @@ export function Portrait({ person: p, children }: { person: Known; children?: Co
       {p.gender && <p class="small soft" dir="auto">{genderOf(p.gender)}</p>}
       {p.bio && <p class="bio" dir="auto">{p.bio}</p>}
       {there && <p class="chip">{there}</p>}
-      <Follows person={p} />
+      {!p.gone && <Follows person={p} />}
       {children}
     </div>
   );

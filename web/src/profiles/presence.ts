@@ -4,15 +4,15 @@ import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { look, open } from '../api/link.ts';
 import type { PersonPresence } from '../api/types.gen.ts';
-import { chats, see, unsee } from '../store/state.ts';
-import { profiles } from '../store/sync.ts';
+import { chats, person, see, unsee } from '../store/state.ts';
+import { hear, profiles } from '../store/sync.ts';
 import { brief, t } from '../text/index.ts';
 
 /** So many of the latest directs show who is there. */
 const latest = 30;
 /** So many people are followed at once: those who were on the screen last. */
 const most = 200;
-const followed = new Map<string, { via?: number; leave: () => void }>();
+const followed = new Map<string, { via?: number; wrote?: boolean; leave: () => void }>();
 
 /** whetherThere says it in words; nothing, if it is not known. */
 export function whetherThere(presence: PersonPresence | undefined): string {
@@ -56,6 +56,14 @@ export function useFollowed(users: readonly string[], via: number | undefined) {
 
 /** begin follows the people of the latest directs. */
 export function begin() {
+  hear((event) => { // Whoever was added to a group is known there from their first message on.
+    if (event.type !== 'MessageSent') return;
+    const { by = '', conversation } = event;
+    const one = followed.get(by);
+    if (!one || one.wrote || one.via !== conversation || !person(by).presence?.roughly) return;
+    one.leave();
+    followed.set(by, { via: conversation, wrote: true, leave: look(by, conversation, see, () => forget(by)) });
+  });
   const directs = computed(() => chats.value.filter((c) => c.peer).slice(0, latest));
   const peers = computed(() => directs.value.map((d) => d.peer).sort().join()); // Their order alone changes nothing.
   effect(() => {

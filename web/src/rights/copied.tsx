@@ -9,7 +9,7 @@ import { open } from '../api/link.ts';
 import { random, session } from '../api/session.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
-import { copy } from '../profiles/copy.ts';
+import { answer, copy } from '../profiles/copy.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { bytes, language, moment, t } from '../text/all.ts';
 import { Leaving } from './leaving.tsx';
@@ -17,12 +17,14 @@ import { say } from './words.ts';
 
 const stop = () => copy.does('Accounts.StopExport', {});
 
+const settle = () => { answer(); closeSheet(); };
+
 /** askedElsewhere warns of a copy that another device has asked for. */
 export const askedElsewhere = ({ from }: ExportTimes) => openSheet(() => (
   <Sheet title={say.copyAsked}>
     <p class="soft pad">{say.copyAskedSays(moment(from!))}</p>
     <footer class="ends">
-      <button class="button" onClick={closeSheet}>{say.itWasMe}</button>
+      <button class="button" onClick={settle}>{say.itWasMe}</button>
       <button class="button bad" onClick={() => void stop().then(signOutOthers, () => {})}>{say.notMe}</button>
     </footer>
   </Sheet>
@@ -33,7 +35,7 @@ const signOutOthers = () => confirm(say.copyStopped, say.copyStoppedSays, t.sign
 export const takenByOperator = (at: number) => openSheet(() => (
   <Sheet title={say.copyTaken}>
     <p class="soft pad">{say.copyTakenSays(moment(at))}</p>
-    <footer class="ends"><button class="button" onClick={closeSheet}>{t.understood}</button></footer>
+    <footer class="ends"><button class="button" onClick={settle}>{t.understood}</button></footer>
   </Sheet>
 ));
 

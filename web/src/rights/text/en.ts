@@ -46,7 +46,7 @@ export const en = {
   purposes: { contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' } },
 
   deleteAccount: 'Delete account',
-  goes: ['Your profile, contacts, settings and drafts', 'Your username and phone number: others can have them', 'Your place in groups and channels. Groups of yours get another owner'],
+  goes: ['Your profile, contacts, settings and drafts', 'Your username and phone number: others can have them', 'Your place in groups and channels. Groups of yours get another owner. A channel of yours ends, unless it has an admin'],
   messagesGo: 'All messages that you have sent, also for others',
   messagesStay: 'Your messages stay, without your name',
   stays: ['What others have written stays'],

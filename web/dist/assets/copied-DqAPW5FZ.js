@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./copied-DF4L3y_O.js";

@@ -1,0 +1,1 @@
+export{t as Person}from"./person-1S4-URo9.js";

@@ -1,1 +1,0 @@
-import{F as e,T as t,X as n,v as r}from"./first-B06mFZV3.js";function i({dialog:i,says:a,children:o}){return n(`div`,{class:`profile`,children:[n(e,{dialog:i,size:88}),n(`h2`,{dir:`auto`,children:t(i)}),n(`p`,{class:`small soft`,children:r(i)}),a&&n(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

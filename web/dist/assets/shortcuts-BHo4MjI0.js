@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-DinB1v5z.js";

@@ -1,1 +1,0 @@
-import{Et as e,K as t}from"./first-B06mFZV3.js";import{t as n}from"./all-CQSdFcQ_.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};
