@@ -68,6 +68,7 @@ type ListCredentialsResponse struct {
 	Unusual         []*UnusualSignIn `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
 	NumberConfirmed bool             `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
 	NewNumber       *CredentialItem  `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
+	Former          []*FormerItem    `protobuf:"bytes,8,rep,name=former,proto3" json:"former,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -151,6 +152,91 @@ func (x *ListCredentialsResponse) GetNewNumber() *CredentialItem {
 	return nil
 }
 
+func (x *ListCredentialsResponse) GetFormer() []*FormerItem {
+	if x != nil {
+		return x.Former
+	}
+	return nil
+}
+
+// A FormerItem is an address or a number that was replaced or removed, and can undo that with SignIn.Finish.
+type FormerItem struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Way    Credential_Way         `protobuf:"varint,1,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
+	Label  string                 `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
+	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like until.
+	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// Ask whether it was them. The device that has made the change asks some hours later, as for a reminder.
+	Warn          bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerItem) Reset() {
+	*x = FormerItem{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerItem) ProtoMessage() {}
+
+func (x *FormerItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerItem.ProtoReflect.Descriptor instead.
+func (*FormerItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *FormerItem) GetWay() Credential_Way {
+	if x != nil {
+		return x.Way
+	}
+	return Credential_WAY_UNSPECIFIED
+}
+
+func (x *FormerItem) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *FormerItem) GetLeftAt() int64 {
+	if x != nil {
+		return x.LeftAt
+	}
+	return 0
+}
+
+func (x *FormerItem) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *FormerItem) GetWarn() bool {
+	if x != nil {
+		return x.Warn
+	}
+	return false
+}
+
 type CredentialItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -163,7 +249,7 @@ type CredentialItem struct {
 
 func (x *CredentialItem) Reset() {
 	*x = CredentialItem{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +261,7 @@ func (x *CredentialItem) String() string {
 func (*CredentialItem) ProtoMessage() {}
 
 func (x *CredentialItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +274,7 @@ func (x *CredentialItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialItem.ProtoReflect.Descriptor instead.
 func (*CredentialItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CredentialItem) GetId() uint32 {
@@ -232,7 +318,7 @@ type UnusualSignIn struct {
 
 func (x *UnusualSignIn) Reset() {
 	*x = UnusualSignIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +330,7 @@ func (x *UnusualSignIn) String() string {
 func (*UnusualSignIn) ProtoMessage() {}
 
 func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +343,7 @@ func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnusualSignIn.ProtoReflect.Descriptor instead.
 func (*UnusualSignIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *UnusualSignIn) GetDeviceId() string {
@@ -293,7 +379,7 @@ type ConfirmIdentityRequest struct {
 
 func (x *ConfirmIdentityRequest) Reset() {
 	*x = ConfirmIdentityRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +391,7 @@ func (x *ConfirmIdentityRequest) String() string {
 func (*ConfirmIdentityRequest) ProtoMessage() {}
 
 func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +404,7 @@ func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConfirmIdentityRequest) GetProof() *Proof {
@@ -350,7 +436,7 @@ type ConfirmIdentityResponse struct {
 
 func (x *ConfirmIdentityResponse) Reset() {
 	*x = ConfirmIdentityResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +448,7 @@ func (x *ConfirmIdentityResponse) String() string {
 func (*ConfirmIdentityResponse) ProtoMessage() {}
 
 func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +461,7 @@ func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{6}
 }
 
 type AddCredentialRequest struct {
@@ -395,7 +481,7 @@ type AddCredentialRequest struct {
 
 func (x *AddCredentialRequest) Reset() {
 	*x = AddCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +493,7 @@ func (x *AddCredentialRequest) String() string {
 func (*AddCredentialRequest) ProtoMessage() {}
 
 func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +506,7 @@ func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialRequest.ProtoReflect.Descriptor instead.
 func (*AddCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AddCredentialRequest) GetProof() *Proof {
@@ -473,7 +559,7 @@ type AddCredentialResponse struct {
 
 func (x *AddCredentialResponse) Reset() {
 	*x = AddCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +571,7 @@ func (x *AddCredentialResponse) String() string {
 func (*AddCredentialResponse) ProtoMessage() {}
 
 func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +584,7 @@ func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialResponse.ProtoReflect.Descriptor instead.
 func (*AddCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{8}
 }
 
 type NewPasskeyRequest struct {
@@ -510,7 +596,7 @@ type NewPasskeyRequest struct {
 
 func (x *NewPasskeyRequest) Reset() {
 	*x = NewPasskeyRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +608,7 @@ func (x *NewPasskeyRequest) String() string {
 func (*NewPasskeyRequest) ProtoMessage() {}
 
 func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +621,7 @@ func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyRequest.ProtoReflect.Descriptor instead.
 func (*NewPasskeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NewPasskeyRequest) GetName() string {
@@ -555,7 +641,7 @@ type NewPasskeyResponse struct {
 
 func (x *NewPasskeyResponse) Reset() {
 	*x = NewPasskeyResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +653,7 @@ func (x *NewPasskeyResponse) String() string {
 func (*NewPasskeyResponse) ProtoMessage() {}
 
 func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +666,7 @@ func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyResponse.ProtoReflect.Descriptor instead.
 func (*NewPasskeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NewPasskeyResponse) GetChallenge() string {
@@ -608,7 +694,7 @@ type SetPasswordRequest struct {
 
 func (x *SetPasswordRequest) Reset() {
 	*x = SetPasswordRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +706,7 @@ func (x *SetPasswordRequest) String() string {
 func (*SetPasswordRequest) ProtoMessage() {}
 
 func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +719,7 @@ func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordRequest.ProtoReflect.Descriptor instead.
 func (*SetPasswordRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetPasswordRequest) GetPassword() string {
@@ -665,7 +751,7 @@ type SetPasswordResponse struct {
 
 func (x *SetPasswordResponse) Reset() {
 	*x = SetPasswordResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -677,7 +763,7 @@ func (x *SetPasswordResponse) String() string {
 func (*SetPasswordResponse) ProtoMessage() {}
 
 func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -690,7 +776,7 @@ func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordResponse.ProtoReflect.Descriptor instead.
 func (*SetPasswordResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{12}
 }
 
 type RemoveCredentialRequest struct {
@@ -703,7 +789,7 @@ type RemoveCredentialRequest struct {
 
 func (x *RemoveCredentialRequest) Reset() {
 	*x = RemoveCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -715,7 +801,7 @@ func (x *RemoveCredentialRequest) String() string {
 func (*RemoveCredentialRequest) ProtoMessage() {}
 
 func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -728,7 +814,7 @@ func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveCredentialRequest) GetRequestId() string {
@@ -753,7 +839,7 @@ type RemoveCredentialResponse struct {
 
 func (x *RemoveCredentialResponse) Reset() {
 	*x = RemoveCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +851,7 @@ func (x *RemoveCredentialResponse) String() string {
 func (*RemoveCredentialResponse) ProtoMessage() {}
 
 func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +864,7 @@ func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{14}
 }
 
 type ShowLinkRequest struct {
@@ -790,7 +876,7 @@ type ShowLinkRequest struct {
 
 func (x *ShowLinkRequest) Reset() {
 	*x = ShowLinkRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +888,7 @@ func (x *ShowLinkRequest) String() string {
 func (*ShowLinkRequest) ProtoMessage() {}
 
 func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +901,7 @@ func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkRequest.ProtoReflect.Descriptor instead.
 func (*ShowLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ShowLinkRequest) GetLink() string {
@@ -838,7 +924,7 @@ type ShowLinkResponse struct {
 
 func (x *ShowLinkResponse) Reset() {
 	*x = ShowLinkResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +936,7 @@ func (x *ShowLinkResponse) String() string {
 func (*ShowLinkResponse) ProtoMessage() {}
 
 func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +949,7 @@ func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkResponse.ProtoReflect.Descriptor instead.
 func (*ShowLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ShowLinkResponse) GetChallenge() string {
@@ -914,7 +1000,7 @@ type RecognizeDeviceRequest struct {
 
 func (x *RecognizeDeviceRequest) Reset() {
 	*x = RecognizeDeviceRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1012,7 @@ func (x *RecognizeDeviceRequest) String() string {
 func (*RecognizeDeviceRequest) ProtoMessage() {}
 
 func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1025,7 @@ func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecognizeDeviceRequest) GetRequestId() string {
@@ -971,7 +1057,7 @@ type RecognizeDeviceResponse struct {
 
 func (x *RecognizeDeviceResponse) Reset() {
 	*x = RecognizeDeviceResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1069,7 @@ func (x *RecognizeDeviceResponse) String() string {
 func (*RecognizeDeviceResponse) ProtoMessage() {}
 
 func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1082,7 @@ func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{18}
 }
 
 type SetResetRequest struct {
@@ -1009,7 +1095,7 @@ type SetResetRequest struct {
 
 func (x *SetResetRequest) Reset() {
 	*x = SetResetRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1107,7 @@ func (x *SetResetRequest) String() string {
 func (*SetResetRequest) ProtoMessage() {}
 
 func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1120,7 @@ func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetRequest.ProtoReflect.Descriptor instead.
 func (*SetResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetResetRequest) GetRequestId() string {
@@ -1059,7 +1145,7 @@ type SetResetResponse struct {
 
 func (x *SetResetResponse) Reset() {
 	*x = SetResetResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1157,7 @@ func (x *SetResetResponse) String() string {
 func (*SetResetResponse) ProtoMessage() {}
 
 func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1170,7 @@ func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetResponse.ProtoReflect.Descriptor instead.
 func (*SetResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
 }
 
 type StopNewNumberRequest struct {
@@ -1096,7 +1182,7 @@ type StopNewNumberRequest struct {
 
 func (x *StopNewNumberRequest) Reset() {
 	*x = StopNewNumberRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1194,7 @@ func (x *StopNewNumberRequest) String() string {
 func (*StopNewNumberRequest) ProtoMessage() {}
 
 func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1207,7 @@ func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*StopNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StopNewNumberRequest) GetRequestId() string {
@@ -1139,7 +1225,7 @@ type StopNewNumberResponse struct {
 
 func (x *StopNewNumberResponse) Reset() {
 	*x = StopNewNumberResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1237,7 @@ func (x *StopNewNumberResponse) String() string {
 func (*StopNewNumberResponse) ProtoMessage() {}
 
 func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1250,7 @@ func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
 }
 
 type SecurityLogRequest struct {
@@ -1177,7 +1263,7 @@ type SecurityLogRequest struct {
 
 func (x *SecurityLogRequest) Reset() {
 	*x = SecurityLogRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1275,7 @@ func (x *SecurityLogRequest) String() string {
 func (*SecurityLogRequest) ProtoMessage() {}
 
 func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1288,7 @@ func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogRequest.ProtoReflect.Descriptor instead.
 func (*SecurityLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SecurityLogRequest) GetCursor() string {
@@ -1229,7 +1315,7 @@ type SecurityLogResponse struct {
 
 func (x *SecurityLogResponse) Reset() {
 	*x = SecurityLogResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1327,7 @@ func (x *SecurityLogResponse) String() string {
 func (*SecurityLogResponse) ProtoMessage() {}
 
 func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1340,7 @@ func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogResponse.ProtoReflect.Descriptor instead.
 func (*SecurityLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SecurityLogResponse) GetEntries() []*SecurityEntry {
@@ -1280,7 +1366,7 @@ type CredentialsChanged struct {
 
 func (x *CredentialsChanged) Reset() {
 	*x = CredentialsChanged{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1292,7 +1378,7 @@ func (x *CredentialsChanged) String() string {
 func (*CredentialsChanged) ProtoMessage() {}
 
 func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1305,7 +1391,7 @@ func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialsChanged.ProtoReflect.Descriptor instead.
 func (*CredentialsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
 // SignedIn says that a device has proved who uses it.
@@ -1321,7 +1407,7 @@ type SignedIn struct {
 
 func (x *SignedIn) Reset() {
 	*x = SignedIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1419,7 @@ func (x *SignedIn) String() string {
 func (*SignedIn) ProtoMessage() {}
 
 func (x *SignedIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1432,7 @@ func (x *SignedIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedIn.ProtoReflect.Descriptor instead.
 func (*SignedIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignedIn) GetDeviceId() string {
@@ -1382,7 +1468,7 @@ var File_actors_feature_signin_credentials_proto protoreflect.FileDescriptor
 const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"'actors/feature/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x18\n" +
-	"\x16ListCredentialsRequest\"\xc1\x02\n" +
+	"\x16ListCredentialsRequest\"\xee\x02\n" +
 	"\x17ListCredentialsResponse\x129\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x17.kith.v1.CredentialItemR\vcredentials\x12\x1c\n" +
 	"\tconfirmed\x18\x02 \x01(\bR\tconfirmed\x12\x1d\n" +
@@ -1392,7 +1478,15 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\aunusual\x18\x05 \x03(\v2\x16.kith.v1.UnusualSignInR\aunusual\x12)\n" +
 	"\x10number_confirmed\x18\x06 \x01(\bR\x0fnumberConfirmed\x126\n" +
 	"\n" +
-	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\"|\n" +
+	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\x12+\n" +
+	"\x06former\x18\b \x03(\v2\x13.kith.v1.FormerItemR\x06former\"\x90\x01\n" +
+	"\n" +
+	"FormerItem\x12)\n" +
+	"\x03way\x18\x01 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
+	"\x05label\x18\x02 \x01(\tR\x05label\x12\x17\n" +
+	"\aleft_at\x18\x03 \x01(\x03R\x06leftAt\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
+	"\x04warn\x18\x05 \x01(\bR\x04warn\"|\n" +
 	"\x0eCredentialItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
 	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
@@ -1497,77 +1591,80 @@ func file_actors_feature_signin_credentials_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_credentials_proto_rawDescData
 }
 
-var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*ListCredentialsRequest)(nil),   // 0: kith.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),  // 1: kith.v1.ListCredentialsResponse
-	(*CredentialItem)(nil),           // 2: kith.v1.CredentialItem
-	(*UnusualSignIn)(nil),            // 3: kith.v1.UnusualSignIn
-	(*ConfirmIdentityRequest)(nil),   // 4: kith.v1.ConfirmIdentityRequest
-	(*ConfirmIdentityResponse)(nil),  // 5: kith.v1.ConfirmIdentityResponse
-	(*AddCredentialRequest)(nil),     // 6: kith.v1.AddCredentialRequest
-	(*AddCredentialResponse)(nil),    // 7: kith.v1.AddCredentialResponse
-	(*NewPasskeyRequest)(nil),        // 8: kith.v1.NewPasskeyRequest
-	(*NewPasskeyResponse)(nil),       // 9: kith.v1.NewPasskeyResponse
-	(*SetPasswordRequest)(nil),       // 10: kith.v1.SetPasswordRequest
-	(*SetPasswordResponse)(nil),      // 11: kith.v1.SetPasswordResponse
-	(*RemoveCredentialRequest)(nil),  // 12: kith.v1.RemoveCredentialRequest
-	(*RemoveCredentialResponse)(nil), // 13: kith.v1.RemoveCredentialResponse
-	(*ShowLinkRequest)(nil),          // 14: kith.v1.ShowLinkRequest
-	(*ShowLinkResponse)(nil),         // 15: kith.v1.ShowLinkResponse
-	(*RecognizeDeviceRequest)(nil),   // 16: kith.v1.RecognizeDeviceRequest
-	(*RecognizeDeviceResponse)(nil),  // 17: kith.v1.RecognizeDeviceResponse
-	(*SetResetRequest)(nil),          // 18: kith.v1.SetResetRequest
-	(*SetResetResponse)(nil),         // 19: kith.v1.SetResetResponse
-	(*StopNewNumberRequest)(nil),     // 20: kith.v1.StopNewNumberRequest
-	(*StopNewNumberResponse)(nil),    // 21: kith.v1.StopNewNumberResponse
-	(*SecurityLogRequest)(nil),       // 22: kith.v1.SecurityLogRequest
-	(*SecurityLogResponse)(nil),      // 23: kith.v1.SecurityLogResponse
-	(*CredentialsChanged)(nil),       // 24: kith.v1.CredentialsChanged
-	(*SignedIn)(nil),                 // 25: kith.v1.SignedIn
-	(Credential_Way)(0),              // 26: kith.v1.Credential.Way
-	(*SecurityEntry)(nil),            // 27: kith.v1.SecurityEntry
-	(*Proof)(nil),                    // 28: kith.v1.Proof
-	(*Installation)(nil),             // 29: kith.v1.Installation
+	(*FormerItem)(nil),               // 2: kith.v1.FormerItem
+	(*CredentialItem)(nil),           // 3: kith.v1.CredentialItem
+	(*UnusualSignIn)(nil),            // 4: kith.v1.UnusualSignIn
+	(*ConfirmIdentityRequest)(nil),   // 5: kith.v1.ConfirmIdentityRequest
+	(*ConfirmIdentityResponse)(nil),  // 6: kith.v1.ConfirmIdentityResponse
+	(*AddCredentialRequest)(nil),     // 7: kith.v1.AddCredentialRequest
+	(*AddCredentialResponse)(nil),    // 8: kith.v1.AddCredentialResponse
+	(*NewPasskeyRequest)(nil),        // 9: kith.v1.NewPasskeyRequest
+	(*NewPasskeyResponse)(nil),       // 10: kith.v1.NewPasskeyResponse
+	(*SetPasswordRequest)(nil),       // 11: kith.v1.SetPasswordRequest
+	(*SetPasswordResponse)(nil),      // 12: kith.v1.SetPasswordResponse
+	(*RemoveCredentialRequest)(nil),  // 13: kith.v1.RemoveCredentialRequest
+	(*RemoveCredentialResponse)(nil), // 14: kith.v1.RemoveCredentialResponse
+	(*ShowLinkRequest)(nil),          // 15: kith.v1.ShowLinkRequest
+	(*ShowLinkResponse)(nil),         // 16: kith.v1.ShowLinkResponse
+	(*RecognizeDeviceRequest)(nil),   // 17: kith.v1.RecognizeDeviceRequest
+	(*RecognizeDeviceResponse)(nil),  // 18: kith.v1.RecognizeDeviceResponse
+	(*SetResetRequest)(nil),          // 19: kith.v1.SetResetRequest
+	(*SetResetResponse)(nil),         // 20: kith.v1.SetResetResponse
+	(*StopNewNumberRequest)(nil),     // 21: kith.v1.StopNewNumberRequest
+	(*StopNewNumberResponse)(nil),    // 22: kith.v1.StopNewNumberResponse
+	(*SecurityLogRequest)(nil),       // 23: kith.v1.SecurityLogRequest
+	(*SecurityLogResponse)(nil),      // 24: kith.v1.SecurityLogResponse
+	(*CredentialsChanged)(nil),       // 25: kith.v1.CredentialsChanged
+	(*SignedIn)(nil),                 // 26: kith.v1.SignedIn
+	(Credential_Way)(0),              // 27: kith.v1.Credential.Way
+	(*SecurityEntry)(nil),            // 28: kith.v1.SecurityEntry
+	(*Proof)(nil),                    // 29: kith.v1.Proof
+	(*Installation)(nil),             // 30: kith.v1.Installation
 }
 var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
-	2,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
-	3,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
-	2,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
-	26, // 3: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
-	27, // 4: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
-	28, // 5: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
-	29, // 6: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
-	28, // 7: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
-	29, // 8: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
-	27, // 9: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
-	0,  // 10: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
-	4,  // 11: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
-	6,  // 12: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
-	8,  // 13: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
-	10, // 14: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
-	12, // 15: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
-	14, // 16: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
-	16, // 17: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
-	18, // 18: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
-	20, // 19: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
-	22, // 20: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
-	1,  // 21: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
-	5,  // 22: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
-	7,  // 23: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
-	9,  // 24: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
-	11, // 25: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
-	13, // 26: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
-	15, // 27: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
-	17, // 28: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
-	19, // 29: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
-	21, // 30: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
-	23, // 31: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
-	21, // [21:32] is the sub-list for method output_type
-	10, // [10:21] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	3,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
+	4,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
+	3,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
+	2,  // 3: kith.v1.ListCredentialsResponse.former:type_name -> kith.v1.FormerItem
+	27, // 4: kith.v1.FormerItem.way:type_name -> kith.v1.Credential.Way
+	27, // 5: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
+	28, // 6: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
+	29, // 7: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
+	30, // 8: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
+	29, // 9: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
+	30, // 10: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
+	28, // 11: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
+	0,  // 12: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
+	5,  // 13: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
+	7,  // 14: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
+	9,  // 15: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
+	11, // 16: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
+	13, // 17: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
+	15, // 18: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
+	17, // 19: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
+	19, // 20: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
+	21, // 21: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
+	23, // 22: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
+	1,  // 23: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
+	6,  // 24: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
+	8,  // 25: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
+	10, // 26: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
+	12, // 27: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
+	14, // 28: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
+	16, // 29: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
+	18, // 30: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
+	20, // 31: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
+	22, // 32: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
+	24, // 33: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
+	23, // [23:34] is the sub-list for method output_type
+	12, // [12:23] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_credentials_proto_init() }
@@ -1584,7 +1681,7 @@ func file_actors_feature_signin_credentials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

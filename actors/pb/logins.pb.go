@@ -640,7 +640,8 @@ type NameHolderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reserved      bool                   `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	BarredUntil   int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"` // Unix milliseconds; 0: it is not barred.
+	BarredUntil   int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"`     // Unix milliseconds; 0: it is not barred.
+	FormerUserId  string                 `protobuf:"bytes,4,opt,name=former_user_id,json=formerUserId,proto3" json:"former_user_id,omitempty"` // Of the accounts that it has left lately, the first. It may be back there.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +695,13 @@ func (x *NameHolderResponse) GetBarredUntil() int64 {
 		return x.BarredUntil
 	}
 	return 0
+}
+
+func (x *NameHolderResponse) GetFormerUserId() string {
+	if x != nil {
+		return x.FormerUserId
+	}
+	return ""
 }
 
 type HoldNameRequest struct {
@@ -888,6 +896,94 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
 }
 
+type LeaveNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: it cannot any more.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveNameRequest) Reset() {
+	*x = LeaveNameRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveNameRequest) ProtoMessage() {}
+
+func (x *LeaveNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveNameRequest.ProtoReflect.Descriptor instead.
+func (*LeaveNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *LeaveNameRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *LeaveNameRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+type LeaveNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaveNameResponse) Reset() {
+	*x = LeaveNameResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaveNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaveNameResponse) ProtoMessage() {}
+
+func (x *LeaveNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaveNameResponse.ProtoReflect.Descriptor instead.
+func (*LeaveNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+}
+
 type BarNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // As in BarredName.
@@ -897,7 +993,7 @@ type BarNameRequest struct {
 
 func (x *BarNameRequest) Reset() {
 	*x = BarNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1005,7 @@ func (x *BarNameRequest) String() string {
 func (*BarNameRequest) ProtoMessage() {}
 
 func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1018,7 @@ func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameRequest.ProtoReflect.Descriptor instead.
 func (*BarNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BarNameRequest) GetUntil() int64 {
@@ -940,7 +1036,7 @@ type BarNameResponse struct {
 
 func (x *BarNameResponse) Reset() {
 	*x = BarNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +1048,7 @@ func (x *BarNameResponse) String() string {
 func (*BarNameResponse) ProtoMessage() {}
 
 func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +1061,7 @@ func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameResponse.ProtoReflect.Descriptor instead.
 func (*BarNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
 type LookAtLoginRequest struct {
@@ -976,7 +1072,7 @@ type LookAtLoginRequest struct {
 
 func (x *LookAtLoginRequest) Reset() {
 	*x = LookAtLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1084,7 @@ func (x *LookAtLoginRequest) String() string {
 func (*LookAtLoginRequest) ProtoMessage() {}
 
 func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1097,7 @@ func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookAtLoginRequest.ProtoReflect.Descriptor instead.
 func (*LookAtLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 type LookAtLoginResponse struct {
@@ -1011,13 +1107,15 @@ type LookAtLoginResponse struct {
 	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
 	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
+	Former        []*FormerName          `protobuf:"bytes,6,rep,name=former,proto3" json:"former,omitempty"`                   // Those that can undo their change.
+	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LookAtLoginResponse) Reset() {
 	*x = LookAtLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1127,7 @@ func (x *LookAtLoginResponse) String() string {
 func (*LookAtLoginResponse) ProtoMessage() {}
 
 func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1140,7 @@ func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookAtLoginResponse.ProtoReflect.Descriptor instead.
 func (*LookAtLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LookAtLoginResponse) GetCredentials() []*Credential {
@@ -1080,6 +1178,20 @@ func (x *LookAtLoginResponse) GetErased() bool {
 	return false
 }
 
+func (x *LookAtLoginResponse) GetFormer() []*FormerName {
+	if x != nil {
+		return x.Former
+	}
+	return nil
+}
+
+func (x *LookAtLoginResponse) GetKeptOut() bool {
+	if x != nil {
+		return x.KeptOut
+	}
+	return false
+}
+
 type CreateAccountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *Credential            `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -1089,7 +1201,7 @@ type CreateAccountRequest struct {
 
 func (x *CreateAccountRequest) Reset() {
 	*x = CreateAccountRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1213,7 @@ func (x *CreateAccountRequest) String() string {
 func (*CreateAccountRequest) ProtoMessage() {}
 
 func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1226,7 @@ func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountRequest.ProtoReflect.Descriptor instead.
 func (*CreateAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateAccountRequest) GetFirst() *Credential {
@@ -1132,7 +1244,7 @@ type CreateAccountResponse struct {
 
 func (x *CreateAccountResponse) Reset() {
 	*x = CreateAccountResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1256,7 @@ func (x *CreateAccountResponse) String() string {
 func (*CreateAccountResponse) ProtoMessage() {}
 
 func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1269,7 @@ func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountResponse.ProtoReflect.Descriptor instead.
 func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 type EnterRequest struct {
@@ -1172,13 +1284,15 @@ type EnterRequest struct {
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
 	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
+	Undo          bool                   `protobuf:"varint,11,opt,name=undo,proto3" json:"undo,omitempty"`        // The first credential may be a former one.
+	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // With undo, as in HoldNameRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnterRequest) Reset() {
 	*x = EnterRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1190,7 +1304,7 @@ func (x *EnterRequest) String() string {
 func (*EnterRequest) ProtoMessage() {}
 
 func (x *EnterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1203,7 +1317,7 @@ func (x *EnterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterRequest.ProtoReflect.Descriptor instead.
 func (*EnterRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EnterRequest) GetFirst() *Proved {
@@ -1276,6 +1390,20 @@ func (x *EnterRequest) GetDataCentre() bool {
 	return false
 }
 
+func (x *EnterRequest) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+func (x *EnterRequest) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
 // A Region is roughly where a network is.
 type Region struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1288,7 +1416,7 @@ type Region struct {
 
 func (x *Region) Reset() {
 	*x = Region{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1428,7 @@ func (x *Region) String() string {
 func (*Region) ProtoMessage() {}
 
 func (x *Region) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1441,7 @@ func (x *Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Region.ProtoReflect.Descriptor instead.
 func (*Region) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Region) GetLatitude() int64 {
@@ -1349,7 +1477,7 @@ type EnterResponse struct {
 
 func (x *EnterResponse) Reset() {
 	*x = EnterResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1489,7 @@ func (x *EnterResponse) String() string {
 func (*EnterResponse) ProtoMessage() {}
 
 func (x *EnterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1502,7 @@ func (x *EnterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterResponse.ProtoReflect.Descriptor instead.
 func (*EnterResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EnterResponse) GetIssuedAt() int64 {
@@ -1417,7 +1545,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1557,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1570,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1482,7 +1610,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1622,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1635,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1527,7 +1655,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1667,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1680,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *Proved {
@@ -1577,7 +1705,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1717,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1730,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 type KeepCredentialRequest struct {
@@ -1617,7 +1745,7 @@ type KeepCredentialRequest struct {
 
 func (x *KeepCredentialRequest) Reset() {
 	*x = KeepCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1757,7 @@ func (x *KeepCredentialRequest) String() string {
 func (*KeepCredentialRequest) ProtoMessage() {}
 
 func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1770,7 @@ func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialRequest.ProtoReflect.Descriptor instead.
 func (*KeepCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KeepCredentialRequest) GetProved() *Proved {
@@ -1681,7 +1809,7 @@ type KeepCredentialResponse struct {
 
 func (x *KeepCredentialResponse) Reset() {
 	*x = KeepCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1821,7 @@ func (x *KeepCredentialResponse) String() string {
 func (*KeepCredentialResponse) ProtoMessage() {}
 
 func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1834,7 @@ func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCredentialResponse.ProtoReflect.Descriptor instead.
 func (*KeepCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 type LoseCredentialRequest struct {
@@ -1718,7 +1846,7 @@ type LoseCredentialRequest struct {
 
 func (x *LoseCredentialRequest) Reset() {
 	*x = LoseCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1858,7 @@ func (x *LoseCredentialRequest) String() string {
 func (*LoseCredentialRequest) ProtoMessage() {}
 
 func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1871,7 @@ func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialRequest.ProtoReflect.Descriptor instead.
 func (*LoseCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LoseCredentialRequest) GetName() string {
@@ -1761,7 +1889,7 @@ type LoseCredentialResponse struct {
 
 func (x *LoseCredentialResponse) Reset() {
 	*x = LoseCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1901,7 @@ func (x *LoseCredentialResponse) String() string {
 func (*LoseCredentialResponse) ProtoMessage() {}
 
 func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1914,7 @@ func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseCredentialResponse.ProtoReflect.Descriptor instead.
 func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 type MayRenameRequest struct {
@@ -1798,7 +1926,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1938,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1951,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -1841,7 +1969,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1981,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1994,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 type RemindOfDeviceRequest struct {
@@ -1877,7 +2005,7 @@ type RemindOfDeviceRequest struct {
 
 func (x *RemindOfDeviceRequest) Reset() {
 	*x = RemindOfDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2017,7 @@ func (x *RemindOfDeviceRequest) String() string {
 func (*RemindOfDeviceRequest) ProtoMessage() {}
 
 func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2030,7 @@ func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 type RemindOfDeviceResponse struct {
@@ -1913,7 +2041,7 @@ type RemindOfDeviceResponse struct {
 
 func (x *RemindOfDeviceResponse) Reset() {
 	*x = RemindOfDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2053,7 @@ func (x *RemindOfDeviceResponse) String() string {
 func (*RemindOfDeviceResponse) ProtoMessage() {}
 
 func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2066,7 @@ func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 type AskResetRequest struct {
@@ -1950,7 +2078,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2090,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2103,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AskResetRequest) GetFirst() *Proved {
@@ -1995,7 +2123,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2135,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2148,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -2045,7 +2173,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2185,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2198,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
 }
 
 type EndResetResponse struct {
@@ -2081,7 +2209,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2221,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2234,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
 }
 
 type TakeNewNumberRequest struct {
@@ -2117,7 +2245,7 @@ type TakeNewNumberRequest struct {
 
 func (x *TakeNewNumberRequest) Reset() {
 	*x = TakeNewNumberRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2257,7 @@ func (x *TakeNewNumberRequest) String() string {
 func (*TakeNewNumberRequest) ProtoMessage() {}
 
 func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2270,7 @@ func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
 }
 
 type TakeNewNumberResponse struct {
@@ -2153,7 +2281,7 @@ type TakeNewNumberResponse struct {
 
 func (x *TakeNewNumberResponse) Reset() {
 	*x = TakeNewNumberResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2165,7 +2293,7 @@ func (x *TakeNewNumberResponse) String() string {
 func (*TakeNewNumberResponse) ProtoMessage() {}
 
 func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2178,7 +2306,7 @@ func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -2192,7 +2320,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2332,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2345,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2245,7 +2373,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2385,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2398,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2287,6 +2415,60 @@ func (x *CredentialHolder) GetReservedUntil() int64 {
 	return 0
 }
 
+// A FormerHolder is a user whose account a name can bring back. It is independent of who has the name now,
+// because a thief can open another account with it.
+type FormerHolder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerHolder) Reset() {
+	*x = FormerHolder{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerHolder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerHolder) ProtoMessage() {}
+
+func (x *FormerHolder) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
+func (*FormerHolder) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *FormerHolder) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *FormerHolder) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 // A BarredName was that of an account whose user was suspended, frozen or too young. It does not say of which.
 type BarredName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2298,7 +2480,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2492,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2505,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -2361,7 +2543,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2555,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2568,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2484,7 +2666,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2678,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2691,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2526,6 +2708,91 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
+// A FormerName is an address or a number that was replaced or removed. Its key is the id of the credential.
+type FormerName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
+	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`          // Unix milliseconds, like the others.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                          // It can undo the change.
+	KeptUntil     int64                  `protobuf:"varint,4,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"` // Later than that if it has: so long it gets no new time.
+	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`                      // There was a second password.
+	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`           // The device.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerName) Reset() {
+	*x = FormerName{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerName) ProtoMessage() {}
+
+func (x *FormerName) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
+func (*FormerName) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *FormerName) GetCredential() *Credential {
+	if x != nil {
+		return x.Credential
+	}
+	return nil
+}
+
+func (x *FormerName) GetLeftAt() int64 {
+	if x != nil {
+		return x.LeftAt
+	}
+	return 0
+}
+
+func (x *FormerName) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *FormerName) GetKeptUntil() int64 {
+	if x != nil {
+		return x.KeptUntil
+	}
+	return 0
+}
+
+func (x *FormerName) GetGuarded() bool {
+	if x != nil {
+		return x.Guarded
+	}
+	return false
+}
+
+func (x *FormerName) GetLeftBy() string {
+	if x != nil {
+		return x.LeftBy
+	}
+	return ""
+}
+
 // A NewNumber replaces the user's phone number after a wait, because there was no code for the old one.
 type NewNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2537,7 +2804,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2816,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2829,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -2594,7 +2861,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2873,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2886,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -2728,11 +2995,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x17WithdrawAttemptResponse\x12\x16\n" +
 	"\x06others\x18\x01 \x01(\rR\x06others\"'\n" +
 	"\x11NameHolderRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"l\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x92\x01\n" +
 	"\x12NameHolderResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\bR\breserved\x12!\n" +
-	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\"[\n" +
+	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\x12$\n" +
+	"\x0eformer_user_id\x18\x04 \x01(\tR\fformerUserId\"[\n" +
 	"\x0fHoldNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
@@ -2742,20 +3010,26 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
-	"\x13ReleaseNameResponse\"&\n" +
+	"\x13ReleaseNameResponse\"A\n" +
+	"\x10LeaveNameRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\x13\n" +
+	"\x11LeaveNameResponse\"&\n" +
 	"\x0eBarNameRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
 	"\x0fBarNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"\xac\x01\n" +
+	"\x12LookAtLoginRequest\"\xf4\x01\n" +
 	"\x13LookAtLoginResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
 	"\x06exists\x18\x04 \x01(\bR\x06exists\x12\x16\n" +
-	"\x06erased\x18\x05 \x01(\bR\x06erased\"A\n" +
+	"\x06erased\x18\x05 \x01(\bR\x06erased\x12+\n" +
+	"\x06former\x18\x06 \x03(\v2\x13.kith.v1.FormerNameR\x06former\x12\x19\n" +
+	"\bkept_out\x18\a \x01(\bR\akeptOut\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
-	"\x15CreateAccountResponse\"\xa6\x02\n" +
+	"\x15CreateAccountResponse\"\xd6\x02\n" +
 	"\fEnterRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
 	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
@@ -2768,7 +3042,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06region\x18\t \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x1f\n" +
 	"\vdata_centre\x18\n" +
 	" \x01(\bR\n" +
-	"dataCentre\"_\n" +
+	"dataCentre\x12\x12\n" +
+	"\x04undo\x18\v \x01(\bR\x04undo\x12\x1a\n" +
+	"\breplaces\x18\f \x01(\tR\breplaces\"_\n" +
 	"\x06Region\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x03R\tlongitude\x12\x1b\n" +
@@ -2828,7 +3104,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tlong_code\x18\a \x01(\bR\blongCode:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\xa0\x01\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x7f\n" +
+	"\fFormerHolder\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\xa0\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
@@ -2852,19 +3131,32 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xba\x01\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xcc\x02\n" +
+	"\n" +
+	"FormerName\x123\n" +
+	"\n" +
+	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
+	"credential\x12\x17\n" +
+	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\x12\x14\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1d\n" +
+	"\n" +
+	"kept_until\x18\x04 \x01(\x03R\tkeptUntil\x12\x1e\n" +
+	"\aguarded\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\aguarded\x12\x1d\n" +
+	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:|\x9a\xb5\x18x\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\n" +
+	"kept_until\"\xba\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12 \n" +
-	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xac\f\n" +
+	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xfa\f\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawAttemptRequest\x1a .kith.v1.WithdrawAttemptResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12V\n" +
 	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x04Hold\x12\x18.kith.v1.HoldNameRequest\x1a\x19.kith.v1.HoldNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
-	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12F\n" +
+	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12L\n" +
+	"\x05Leave\x12\x19.kith.v1.LeaveNameRequest\x1a\x1a.kith.v1.LeaveNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12F\n" +
 	"\x03Bar\x12\x17.kith.v1.BarNameRequest\x1a\x18.kith.v1.BarNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12P\n" +
 	"\x04Look\x12\x1b.kith.v1.LookAtLoginRequest\x1a\x1c.kith.v1.LookAtLoginResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Create\x12\x1d.kith.v1.CreateAccountRequest\x1a\x1e.kith.v1.CreateAccountResponse\"\n" +
@@ -2900,7 +3192,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -2917,107 +3209,115 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*HoldNameResponse)(nil),        // 12: kith.v1.HoldNameResponse
 	(*ReleaseNameRequest)(nil),      // 13: kith.v1.ReleaseNameRequest
 	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
-	(*BarNameRequest)(nil),          // 15: kith.v1.BarNameRequest
-	(*BarNameResponse)(nil),         // 16: kith.v1.BarNameResponse
-	(*LookAtLoginRequest)(nil),      // 17: kith.v1.LookAtLoginRequest
-	(*LookAtLoginResponse)(nil),     // 18: kith.v1.LookAtLoginResponse
-	(*CreateAccountRequest)(nil),    // 19: kith.v1.CreateAccountRequest
-	(*CreateAccountResponse)(nil),   // 20: kith.v1.CreateAccountResponse
-	(*EnterRequest)(nil),            // 21: kith.v1.EnterRequest
-	(*Region)(nil),                  // 22: kith.v1.Region
-	(*EnterResponse)(nil),           // 23: kith.v1.EnterResponse
-	(*RotateRequest)(nil),           // 24: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 25: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 26: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 27: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),   // 28: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),  // 29: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),   // 30: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),  // 31: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),        // 32: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 33: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),   // 34: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),  // 35: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),         // 36: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 37: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 38: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 39: kith.v1.EndResetResponse
-	(*TakeNewNumberRequest)(nil),    // 40: kith.v1.TakeNewNumberRequest
-	(*TakeNewNumberResponse)(nil),   // 41: kith.v1.TakeNewNumberResponse
-	(*Attempts)(nil),                // 42: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 43: kith.v1.CredentialHolder
-	(*BarredName)(nil),              // 44: kith.v1.BarredName
-	(*KnownDevice)(nil),             // 45: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 46: kith.v1.UsedProof
-	(*NewNumber)(nil),               // 47: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),        // 48: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 49: kith.v1.Credential
-	(Credential_Way)(0),             // 50: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 51: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 52: kith.v1.SecurityEntry
+	(*LeaveNameRequest)(nil),        // 15: kith.v1.LeaveNameRequest
+	(*LeaveNameResponse)(nil),       // 16: kith.v1.LeaveNameResponse
+	(*BarNameRequest)(nil),          // 17: kith.v1.BarNameRequest
+	(*BarNameResponse)(nil),         // 18: kith.v1.BarNameResponse
+	(*LookAtLoginRequest)(nil),      // 19: kith.v1.LookAtLoginRequest
+	(*LookAtLoginResponse)(nil),     // 20: kith.v1.LookAtLoginResponse
+	(*CreateAccountRequest)(nil),    // 21: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),   // 22: kith.v1.CreateAccountResponse
+	(*EnterRequest)(nil),            // 23: kith.v1.EnterRequest
+	(*Region)(nil),                  // 24: kith.v1.Region
+	(*EnterResponse)(nil),           // 25: kith.v1.EnterResponse
+	(*RotateRequest)(nil),           // 26: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 27: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 28: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 29: kith.v1.ConfirmLoginResponse
+	(*KeepCredentialRequest)(nil),   // 30: kith.v1.KeepCredentialRequest
+	(*KeepCredentialResponse)(nil),  // 31: kith.v1.KeepCredentialResponse
+	(*LoseCredentialRequest)(nil),   // 32: kith.v1.LoseCredentialRequest
+	(*LoseCredentialResponse)(nil),  // 33: kith.v1.LoseCredentialResponse
+	(*MayRenameRequest)(nil),        // 34: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 35: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),   // 36: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 37: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 38: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 39: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 40: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 41: kith.v1.EndResetResponse
+	(*TakeNewNumberRequest)(nil),    // 42: kith.v1.TakeNewNumberRequest
+	(*TakeNewNumberResponse)(nil),   // 43: kith.v1.TakeNewNumberResponse
+	(*Attempts)(nil),                // 44: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 45: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),            // 46: kith.v1.FormerHolder
+	(*BarredName)(nil),              // 47: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 48: kith.v1.KnownDevice
+	(*UsedProof)(nil),               // 49: kith.v1.UsedProof
+	(*FormerName)(nil),              // 50: kith.v1.FormerName
+	(*NewNumber)(nil),               // 51: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 52: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 53: kith.v1.Credential
+	(Credential_Way)(0),             // 54: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 55: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 56: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	49, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	53, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	50, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	49, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	49, // 5: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
-	1,  // 6: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
-	1,  // 7: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	22, // 8: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	51, // 9: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
-	1,  // 10: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
-	1,  // 11: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
-	1,  // 12: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	48, // 13: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	52, // 14: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	22, // 15: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	52, // 16: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	49, // 17: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
-	3,  // 18: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 19: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 20: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 21: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 22: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 23: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 24: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	17, // 25: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	19, // 26: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	21, // 27: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	24, // 28: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	26, // 29: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	28, // 30: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	30, // 31: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	32, // 32: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	34, // 33: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	36, // 34: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	38, // 35: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	40, // 36: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
-	4,  // 37: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 38: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 39: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 40: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 41: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 42: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 43: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	18, // 44: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	20, // 45: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	23, // 46: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	25, // 47: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	27, // 48: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	29, // 49: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	31, // 50: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	33, // 51: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	35, // 52: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	37, // 53: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	39, // 54: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	41, // 55: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
-	37, // [37:56] is the sub-list for method output_type
-	18, // [18:37] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	54, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	53, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	50, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
+	53, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	1,  // 7: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
+	1,  // 8: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
+	24, // 9: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
+	55, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
+	1,  // 12: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
+	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
+	52, // 14: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	56, // 15: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	24, // 16: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	56, // 17: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	53, // 18: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	53, // 19: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	3,  // 20: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 21: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 22: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 23: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 24: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 25: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 26: kith.v1.Logins.Leave:input_type -> kith.v1.LeaveNameRequest
+	17, // 27: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	19, // 28: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	21, // 29: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	23, // 30: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	26, // 31: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	28, // 32: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	30, // 33: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	32, // 34: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	34, // 35: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	36, // 36: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	38, // 37: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	40, // 38: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	42, // 39: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
+	4,  // 40: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 41: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 42: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 43: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 44: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 45: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 46: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
+	18, // 47: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	20, // 48: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	22, // 49: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	25, // 50: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	27, // 51: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	29, // 52: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	31, // 53: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	33, // 54: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	35, // 55: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	37, // 56: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	39, // 57: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	41, // 58: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	43, // 59: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	40, // [40:60] is the sub-list for method output_type
+	20, // [20:40] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -3034,7 +3334,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   48,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3,6 +3,25 @@
 
 package pb
 
+// FormerHolderKey is the key of a row of FormerHolder.
+type FormerHolderKey struct {
+	User uint64
+}
+
+// Row says which rows have such keys.
+func (FormerHolderKey) Row() *FormerHolder { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k FormerHolderKey) AppendTo(b Key) Key {
+	return b.U64(k.User)
+}
+
+// TakeFrom splits off a leading key.
+func (FormerHolderKey) TakeFrom(b Key) (k FormerHolderKey, rest Key) {
+	k.User, b = b.TakeU64()
+	return k, b
+}
+
 // KnownDeviceKey is the key of a row of KnownDevice.
 type KnownDeviceKey struct {
 	Device string
@@ -37,6 +56,25 @@ func (k UsedProofKey) AppendTo(b Key) Key {
 
 // TakeFrom splits off a leading key.
 func (UsedProofKey) TakeFrom(b Key) (k UsedProofKey, rest Key) {
+	k.Number, b = b.TakeU64()
+	return k, b
+}
+
+// FormerNameKey is the key of a row of FormerName.
+type FormerNameKey struct {
+	Number uint64
+}
+
+// Row says which rows have such keys.
+func (FormerNameKey) Row() *FormerName { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k FormerNameKey) AppendTo(b Key) Key {
+	return b.U64(k.Number)
+}
+
+// TakeFrom splits off a leading key.
+func (FormerNameKey) TakeFrom(b Key) (k FormerNameKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b
 }

@@ -91,19 +91,21 @@ func (Credential_Way) EnumDescriptor() ([]byte, []int) {
 type SecurityEntry_What int32
 
 const (
-	SecurityEntry_WHAT_UNSPECIFIED   SecurityEntry_What = 0
-	SecurityEntry_SIGNED_IN          SecurityEntry_What = 1 // detail: the device.
-	SecurityEntry_SIGNED_OUT         SecurityEntry_What = 2 // detail: the device; empty: all others.
-	SecurityEntry_TOKEN_REUSED       SecurityEntry_What = 3 // A refresh token was used twice, so its device was signed out.
-	SecurityEntry_CREDENTIAL_ADDED   SecurityEntry_What = 4
-	SecurityEntry_CREDENTIAL_REMOVED SecurityEntry_What = 5
-	SecurityEntry_RESET_ASKED        SecurityEntry_What = 6 // Of the second password, or of a phone number that was lost.
-	SecurityEntry_RESET_STOPPED      SecurityEntry_What = 7
-	SecurityEntry_USERNAME_CHANGED   SecurityEntry_What = 8  // detail: the earlier one.
-	SecurityEntry_APP_ACTED          SecurityEntry_What = 9  // A server key has called a method in their name in this hour. detail: the method.
-	SecurityEntry_SUSPENDED          SecurityEntry_What = 10 // detail: the reason.
-	SecurityEntry_REINSTATED         SecurityEntry_What = 11
-	SecurityEntry_AGE_CORRECTED      SecurityEntry_What = 20
+	SecurityEntry_WHAT_UNSPECIFIED    SecurityEntry_What = 0
+	SecurityEntry_SIGNED_IN           SecurityEntry_What = 1 // detail: the device.
+	SecurityEntry_SIGNED_OUT          SecurityEntry_What = 2 // detail: the device; empty: all others.
+	SecurityEntry_TOKEN_REUSED        SecurityEntry_What = 3 // A refresh token was used twice, so its device was signed out.
+	SecurityEntry_CREDENTIAL_ADDED    SecurityEntry_What = 4
+	SecurityEntry_CREDENTIAL_REMOVED  SecurityEntry_What = 5
+	SecurityEntry_RESET_ASKED         SecurityEntry_What = 6 // Of the second password, or of a phone number that was lost.
+	SecurityEntry_RESET_STOPPED       SecurityEntry_What = 7
+	SecurityEntry_USERNAME_CHANGED    SecurityEntry_What = 8  // detail: the earlier one.
+	SecurityEntry_APP_ACTED           SecurityEntry_What = 9  // A server key has called a method in their name in this hour. detail: the method.
+	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // detail: the reason.
+	SecurityEntry_REINSTATED          SecurityEntry_What = 11
+	SecurityEntry_CREDENTIAL_REPLACED SecurityEntry_What = 12
+	SecurityEntry_CHANGE_UNDONE       SecurityEntry_What = 13 // A former address or number has come back. detail: its label.
+	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -121,22 +123,26 @@ var (
 		9:  "APP_ACTED",
 		10: "SUSPENDED",
 		11: "REINSTATED",
+		12: "CREDENTIAL_REPLACED",
+		13: "CHANGE_UNDONE",
 		20: "AGE_CORRECTED",
 	}
 	SecurityEntry_What_value = map[string]int32{
-		"WHAT_UNSPECIFIED":   0,
-		"SIGNED_IN":          1,
-		"SIGNED_OUT":         2,
-		"TOKEN_REUSED":       3,
-		"CREDENTIAL_ADDED":   4,
-		"CREDENTIAL_REMOVED": 5,
-		"RESET_ASKED":        6,
-		"RESET_STOPPED":      7,
-		"USERNAME_CHANGED":   8,
-		"APP_ACTED":          9,
-		"SUSPENDED":          10,
-		"REINSTATED":         11,
-		"AGE_CORRECTED":      20,
+		"WHAT_UNSPECIFIED":    0,
+		"SIGNED_IN":           1,
+		"SIGNED_OUT":          2,
+		"TOKEN_REUSED":        3,
+		"CREDENTIAL_ADDED":    4,
+		"CREDENTIAL_REMOVED":  5,
+		"RESET_ASKED":         6,
+		"RESET_STOPPED":       7,
+		"USERNAME_CHANGED":    8,
+		"APP_ACTED":           9,
+		"SUSPENDED":           10,
+		"REINSTATED":          11,
+		"CREDENTIAL_REPLACED": 12,
+		"CHANGE_UNDONE":       13,
+		"AGE_CORRECTED":       20,
 	}
 )
 
@@ -561,7 +567,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
 	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn\x12*\n" +
-	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xae\x06\n" +
+	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xda\x06\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -571,7 +577,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xf6\x01\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xa2\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -587,7 +593,9 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tSUSPENDED\x10\n" +
 	"\x12\x0e\n" +
 	"\n" +
-	"REINSTATED\x10\v\x12\x11\n" +
+	"REINSTATED\x10\v\x12\x17\n" +
+	"\x13CREDENTIAL_REPLACED\x10\f\x12\x11\n" +
+	"\rCHANGE_UNDONE\x10\r\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +

@@ -886,9 +886,14 @@ type FinishSignInRequest struct {
 	// recovery address.
 	Ticket string `protobuf:"bytes,3,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// Create an account: with a username and a password, or for a number whose account is dormant.
-	SignUp        bool   `protobuf:"varint,4,opt,name=sign_up,json=signUp,proto3" json:"sign_up,omitempty"`
-	Cookie        bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
-	RequestId     string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	SignUp    bool   `protobuf:"varint,4,opt,name=sign_up,json=signUp,proto3" json:"sign_up,omitempty"`
+	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
+	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The answers to `former`. With undo the address or the number comes back to the account that it has left.
+	// Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
+	// password from before it is still asked for.
+	Undo          bool `protobuf:"varint,7,opt,name=undo,proto3" json:"undo,omitempty"`
+	NoUndo        bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -965,6 +970,20 @@ func (x *FinishSignInRequest) GetRequestId() string {
 	return ""
 }
 
+func (x *FinishSignInRequest) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+func (x *FinishSignInRequest) GetNoUndo() bool {
+	if x != nil {
+		return x.NoUndo
+	}
+	return false
+}
+
 type FinishSignInResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Next:
@@ -972,6 +991,7 @@ type FinishSignInResponse struct {
 	//	*FinishSignInResponse_Tokens
 	//	*FinishSignInResponse_SecondFactor
 	//	*FinishSignInResponse_Link
+	//	*FinishSignInResponse_Former
 	Next    isFinishSignInResponse_Next `protobuf_oneof:"next"`
 	Created bool                        `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"` // The account is new.
 	// The number belongs to an account that nobody has used for a month, so it may have a new owner. It
@@ -1045,6 +1065,15 @@ func (x *FinishSignInResponse) GetLink() string {
 	return ""
 }
 
+func (x *FinishSignInResponse) GetFormer() *UndoOffer {
+	if x != nil {
+		if x, ok := x.Next.(*FinishSignInResponse_Former); ok {
+			return x.Former
+		}
+	}
+	return nil
+}
+
 func (x *FinishSignInResponse) GetCreated() bool {
 	if x != nil {
 		return x.Created
@@ -1075,11 +1104,70 @@ type FinishSignInResponse_Link struct {
 	Link string `protobuf:"bytes,3,opt,name=link,proto3,oneof"` // Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds.
 }
 
+type FinishSignInResponse_Former struct {
+	// The address or the number has left an account in the last days. Repeat the call with undo or no_undo.
+	Former *UndoOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
+}
+
 func (*FinishSignInResponse_Tokens) isFinishSignInResponse_Next() {}
 
 func (*FinishSignInResponse_SecondFactor) isFinishSignInResponse_Next() {}
 
 func (*FinishSignInResponse_Link) isFinishSignInResponse_Next() {}
+
+func (*FinishSignInResponse_Former) isFinishSignInResponse_Next() {}
+
+type UndoOffer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LeftAt        int64                  `protobuf:"varint,1,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`                   // Unix milliseconds.
+	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. no_undo opens that instead of a new one, and undo takes it from there.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoOffer) Reset() {
+	*x = UndoOffer{}
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoOffer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoOffer) ProtoMessage() {}
+
+func (x *UndoOffer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoOffer.ProtoReflect.Descriptor instead.
+func (*UndoOffer) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UndoOffer) GetLeftAt() int64 {
+	if x != nil {
+		return x.LeftAt
+	}
+	return 0
+}
+
+func (x *UndoOffer) GetOtherAccount() bool {
+	if x != nil {
+		return x.OtherAccount
+	}
+	return false
+}
 
 type SecondFactor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1094,7 +1182,7 @@ type SecondFactor struct {
 
 func (x *SecondFactor) Reset() {
 	*x = SecondFactor{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1194,7 @@ func (x *SecondFactor) String() string {
 func (*SecondFactor) ProtoMessage() {}
 
 func (x *SecondFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1207,7 @@ func (x *SecondFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecondFactor.ProtoReflect.Descriptor instead.
 func (*SecondFactor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SecondFactor) GetTicket() string {
@@ -1167,7 +1255,7 @@ type ResetSignInRequest struct {
 
 func (x *ResetSignInRequest) Reset() {
 	*x = ResetSignInRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1267,7 @@ func (x *ResetSignInRequest) String() string {
 func (*ResetSignInRequest) ProtoMessage() {}
 
 func (x *ResetSignInRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1280,7 @@ func (x *ResetSignInRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSignInRequest.ProtoReflect.Descriptor instead.
 func (*ResetSignInRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResetSignInRequest) GetInstallation() *Installation {
@@ -1221,7 +1309,7 @@ type ResetSignInResponse struct {
 
 func (x *ResetSignInResponse) Reset() {
 	*x = ResetSignInResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1321,7 @@ func (x *ResetSignInResponse) String() string {
 func (*ResetSignInResponse) ProtoMessage() {}
 
 func (x *ResetSignInResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1334,7 @@ func (x *ResetSignInResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSignInResponse.ProtoReflect.Descriptor instead.
 func (*ResetSignInResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResetSignInResponse) GetResetAt() int64 {
@@ -1275,7 +1363,7 @@ type RefreshRequest struct {
 
 func (x *RefreshRequest) Reset() {
 	*x = RefreshRequest{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1375,7 @@ func (x *RefreshRequest) String() string {
 func (*RefreshRequest) ProtoMessage() {}
 
 func (x *RefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1388,7 @@ func (x *RefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshRequest.ProtoReflect.Descriptor instead.
 func (*RefreshRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RefreshRequest) GetInstallation() *Installation {
@@ -1340,7 +1428,7 @@ type RefreshResponse struct {
 
 func (x *RefreshResponse) Reset() {
 	*x = RefreshResponse{}
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1440,7 @@ func (x *RefreshResponse) String() string {
 func (*RefreshResponse) ProtoMessage() {}
 
 func (x *RefreshResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_signin_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1453,7 @@ func (x *RefreshResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshResponse.ProtoReflect.Descriptor instead.
 func (*RefreshResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RefreshResponse) GetTokens() *Tokens {
@@ -1438,7 +1526,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x0eUseLinkRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"/\n" +
 	"\x0fUseLinkResponse\x12\x1c\n" +
-	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xde\x01\n" +
+	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\x8b\x02\n" +
 	"\x13FinishSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12$\n" +
 	"\x05proof\x18\x02 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x16\n" +
@@ -1446,14 +1534,20 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\asign_up\x18\x04 \x01(\bR\x06signUp\x12\x16\n" +
 	"\x06cookie\x18\x05 \x01(\bR\x06cookie\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x06 \x01(\tR\trequestId\"\xd1\x01\n" +
+	"request_id\x18\x06 \x01(\tR\trequestId\x12\x12\n" +
+	"\x04undo\x18\a \x01(\bR\x04undo\x12\x17\n" +
+	"\ano_undo\x18\b \x01(\bR\x06noUndo\"\xff\x01\n" +
 	"\x14FinishSignInResponse\x12)\n" +
 	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensH\x00R\x06tokens\x12<\n" +
 	"\rsecond_factor\x18\x02 \x01(\v2\x15.kith.v1.SecondFactorH\x00R\fsecondFactor\x12\x14\n" +
-	"\x04link\x18\x03 \x01(\tH\x00R\x04link\x12\x18\n" +
+	"\x04link\x18\x03 \x01(\tH\x00R\x04link\x12,\n" +
+	"\x06former\x18\x06 \x01(\v2\x12.kith.v1.UndoOfferH\x00R\x06former\x12\x18\n" +
 	"\acreated\x18\x04 \x01(\bR\acreated\x12\x18\n" +
 	"\adormant\x18\x05 \x01(\bR\adormantB\x06\n" +
-	"\x04next\"\x8b\x01\n" +
+	"\x04next\"I\n" +
+	"\tUndoOffer\x12\x17\n" +
+	"\aleft_at\x18\x01 \x01(\x03R\x06leftAt\x12#\n" +
+	"\rother_account\x18\x02 \x01(\bR\fotherAccount\"\x8b\x01\n" +
 	"\fSecondFactor\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\tR\x06ticket\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12\x1a\n" +
@@ -1505,7 +1599,7 @@ func file_actors_feature_signin_signin_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_signin_proto_rawDescData
 }
 
-var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*Installation)(nil),         // 0: kith.v1.Installation
 	(*Proof)(nil),                // 1: kith.v1.Proof
@@ -1523,11 +1617,12 @@ var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*UseLinkResponse)(nil),      // 13: kith.v1.UseLinkResponse
 	(*FinishSignInRequest)(nil),  // 14: kith.v1.FinishSignInRequest
 	(*FinishSignInResponse)(nil), // 15: kith.v1.FinishSignInResponse
-	(*SecondFactor)(nil),         // 16: kith.v1.SecondFactor
-	(*ResetSignInRequest)(nil),   // 17: kith.v1.ResetSignInRequest
-	(*ResetSignInResponse)(nil),  // 18: kith.v1.ResetSignInResponse
-	(*RefreshRequest)(nil),       // 19: kith.v1.RefreshRequest
-	(*RefreshResponse)(nil),      // 20: kith.v1.RefreshResponse
+	(*UndoOffer)(nil),            // 16: kith.v1.UndoOffer
+	(*SecondFactor)(nil),         // 17: kith.v1.SecondFactor
+	(*ResetSignInRequest)(nil),   // 18: kith.v1.ResetSignInRequest
+	(*ResetSignInResponse)(nil),  // 19: kith.v1.ResetSignInResponse
+	(*RefreshRequest)(nil),       // 20: kith.v1.RefreshRequest
+	(*RefreshResponse)(nil),      // 21: kith.v1.RefreshResponse
 }
 var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	5,  // 0: kith.v1.SignInWaysResponse.providers:type_name -> kith.v1.ProviderItem
@@ -1538,31 +1633,32 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	0,  // 5: kith.v1.FinishSignInRequest.installation:type_name -> kith.v1.Installation
 	1,  // 6: kith.v1.FinishSignInRequest.proof:type_name -> kith.v1.Proof
 	2,  // 7: kith.v1.FinishSignInResponse.tokens:type_name -> kith.v1.Tokens
-	16, // 8: kith.v1.FinishSignInResponse.second_factor:type_name -> kith.v1.SecondFactor
-	0,  // 9: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
-	0,  // 10: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
-	2,  // 11: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens
-	3,  // 12: kith.v1.SignIn.Ways:input_type -> kith.v1.SignInWaysRequest
-	6,  // 13: kith.v1.SignIn.SendCode:input_type -> kith.v1.SendCodeRequest
-	8,  // 14: kith.v1.SignIn.UsePasskey:input_type -> kith.v1.UsePasskeyRequest
-	10, // 15: kith.v1.SignIn.UseProvider:input_type -> kith.v1.UseProviderRequest
-	12, // 16: kith.v1.SignIn.UseLink:input_type -> kith.v1.UseLinkRequest
-	14, // 17: kith.v1.SignIn.Finish:input_type -> kith.v1.FinishSignInRequest
-	17, // 18: kith.v1.SignIn.Reset:input_type -> kith.v1.ResetSignInRequest
-	19, // 19: kith.v1.SignIn.Refresh:input_type -> kith.v1.RefreshRequest
-	4,  // 20: kith.v1.SignIn.Ways:output_type -> kith.v1.SignInWaysResponse
-	7,  // 21: kith.v1.SignIn.SendCode:output_type -> kith.v1.SendCodeResponse
-	9,  // 22: kith.v1.SignIn.UsePasskey:output_type -> kith.v1.UsePasskeyResponse
-	11, // 23: kith.v1.SignIn.UseProvider:output_type -> kith.v1.UseProviderResponse
-	13, // 24: kith.v1.SignIn.UseLink:output_type -> kith.v1.UseLinkResponse
-	15, // 25: kith.v1.SignIn.Finish:output_type -> kith.v1.FinishSignInResponse
-	18, // 26: kith.v1.SignIn.Reset:output_type -> kith.v1.ResetSignInResponse
-	20, // 27: kith.v1.SignIn.Refresh:output_type -> kith.v1.RefreshResponse
-	20, // [20:28] is the sub-list for method output_type
-	12, // [12:20] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	17, // 8: kith.v1.FinishSignInResponse.second_factor:type_name -> kith.v1.SecondFactor
+	16, // 9: kith.v1.FinishSignInResponse.former:type_name -> kith.v1.UndoOffer
+	0,  // 10: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
+	0,  // 11: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
+	2,  // 12: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens
+	3,  // 13: kith.v1.SignIn.Ways:input_type -> kith.v1.SignInWaysRequest
+	6,  // 14: kith.v1.SignIn.SendCode:input_type -> kith.v1.SendCodeRequest
+	8,  // 15: kith.v1.SignIn.UsePasskey:input_type -> kith.v1.UsePasskeyRequest
+	10, // 16: kith.v1.SignIn.UseProvider:input_type -> kith.v1.UseProviderRequest
+	12, // 17: kith.v1.SignIn.UseLink:input_type -> kith.v1.UseLinkRequest
+	14, // 18: kith.v1.SignIn.Finish:input_type -> kith.v1.FinishSignInRequest
+	18, // 19: kith.v1.SignIn.Reset:input_type -> kith.v1.ResetSignInRequest
+	20, // 20: kith.v1.SignIn.Refresh:input_type -> kith.v1.RefreshRequest
+	4,  // 21: kith.v1.SignIn.Ways:output_type -> kith.v1.SignInWaysResponse
+	7,  // 22: kith.v1.SignIn.SendCode:output_type -> kith.v1.SendCodeResponse
+	9,  // 23: kith.v1.SignIn.UsePasskey:output_type -> kith.v1.UsePasskeyResponse
+	11, // 24: kith.v1.SignIn.UseProvider:output_type -> kith.v1.UseProviderResponse
+	13, // 25: kith.v1.SignIn.UseLink:output_type -> kith.v1.UseLinkResponse
+	15, // 26: kith.v1.SignIn.Finish:output_type -> kith.v1.FinishSignInResponse
+	19, // 27: kith.v1.SignIn.Reset:output_type -> kith.v1.ResetSignInResponse
+	21, // 28: kith.v1.SignIn.Refresh:output_type -> kith.v1.RefreshResponse
+	21, // [21:29] is the sub-list for method output_type
+	13, // [13:21] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_signin_proto_init() }
@@ -1575,6 +1671,7 @@ func file_actors_feature_signin_signin_proto_init() {
 		(*FinishSignInResponse_Tokens)(nil),
 		(*FinishSignInResponse_SecondFactor)(nil),
 		(*FinishSignInResponse_Link)(nil),
+		(*FinishSignInResponse_Former)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1582,7 +1679,7 @@ func file_actors_feature_signin_signin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_signin_proto_rawDesc), len(file_actors_feature_signin_signin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

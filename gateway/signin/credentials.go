@@ -48,7 +48,7 @@ func (v *visit) offered(req *pb.AddCredentialRequest) (*pb.Proved, error) {
 func (v *visit) keep(req *pb.KeepCredentialRequest) error {
 	req.Present = v.installation != nil && v.device == v.Caller.Device
 	if c := req.Proved.Credential; c.Way.Leads() {
-		at, err := v.lookUp(c)
+		at, _, err := v.lookBack(c)
 		if err != nil {
 			return err
 		}

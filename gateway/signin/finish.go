@@ -18,8 +18,9 @@ import (
 
 // An account is what a name leads to. Without a user it leads nowhere.
 type account struct {
-	user  string
-	stale string // the user who has given the name up, if it does not know that yet
+	user   string
+	stale  string // the user who has given the name up, if it does not know that yet
+	former string // the user whose account it may be able to bring back
 	// barred says why the name cannot go to another account now, if it cannot.
 	barred error
 	*pb.LookAtLoginResponse
@@ -36,22 +37,48 @@ func (v *visit) look(userID string) (account, error) {
 }
 
 // lookUp returns the account that has a credential.
-func (v *visit) lookUp(c *pb.Credential) (account, error) {
+func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	holder, err := call[*pb.NameHolderResponse](v, limit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
 	if err != nil {
 		return account{}, err
 	}
+	defer func() { found.former = holder.FormerUserId }()
 	switch at, err := v.look(holder.UserId); {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
 		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", time.UnixMilli(holder.BarredUntil).UTC().Format("2006-01-02 15:04 UTC"))}, nil
 	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
-		return account{stale: holder.UserId, barred: entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")}, nil
+		return account{stale: holder.UserId, barred: errBeingDeleted()}, nil
 	case holder.Reserved:
 		return account{}, nil
 	}
 	return account{stale: holder.UserId}, nil
+}
+
+// lookBack is lookUp for a name that was proved. It also returns the row with which the name can undo a
+// change of at.former, or nil. If that user is kept out, the name is barred like their others.
+func (v *visit) lookBack(c *pb.Credential) (account, *pb.FormerName, error) {
+	at, err := v.lookUp(c)
+	if err != nil || at.former == "" {
+		return at, nil, err
+	}
+	left, err := v.look(at.former)
+	i := slices.IndexFunc(left.GetFormer(), func(f *pb.FormerName) bool { return f.Credential.Name == c.Name })
+	switch {
+	case left.GetErased() && at.user == "" && at.barred == nil:
+		at.barred = errBeingDeleted()
+	case left.GetKeptOut() && at.user == "" && at.former != v.Caller.User:
+		at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
+	}
+	if i < 0 {
+		return at, nil, err
+	}
+	return at, left.Former[i], nil
+}
+
+func errBeingDeleted() error {
+	return entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")
 }
 
 // yields reports whether somebody else may take a credential from the account: a number that may have a
@@ -63,6 +90,9 @@ type entry struct {
 	user          string // empty: nobody has approved the link yet
 	first, second *pb.Proved
 	create        bool
+	offer         *pb.UndoOffer // they have to choose first
+	undo          bool
+	replaces      string // with undo: the user who loses the name
 }
 
 func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
@@ -73,12 +103,16 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	if err != nil {
 		return nil, err
 	}
+	if in.offer != nil {
+		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
+	}
 	if in.user == "" {
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: v.link(in.first)}}, nil
 	}
 	from := v.Maps.find(v.From)
 	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
-		First: in.first, Second: in.second, Create: in.create, Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
+		First: in.first, Second: in.second, Create: in.create, Undo: in.undo, Replaces: in.replaces,
+		Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
 		Network: v.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(v.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
 	if err != nil {
@@ -87,7 +121,9 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
 	if more := entered.SecondFactor; more != nil {
 		t := v.ticket(pb.Ticket_SECOND, in.first)
-		t.UserId = in.user
+		if t.UserId = in.user; in.undo {
+			t.Notes = []string{in.replaces}
+		}
 		more.Ticket, resp.Next = v.tickets.close(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
 	}
 	if entered.IssuedAt == 0 {
@@ -106,7 +142,7 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 			return entry{}, err
 		}
 		second, err := v.checkFor(t.UserId, req.Proof)
-		return entry{user: t.UserId, first: t.Proves, second: second}, err
+		return entry{user: t.UserId, first: t.Proves, second: second, undo: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
 	}
 	if req.Proof.GetChallenge() == "" {
 		in, err := v.byPassword(req)
@@ -120,10 +156,16 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 		return in, err
 	}
 	c := in.first.Credential
-	at, err := v.lookUp(c)
+	at, former, err := v.lookBack(c)
 	switch in.user = at.user; {
+	case former != nil && req.Undo:
+		return entry{user: at.former, first: in.first, undo: true, replaces: cmp.Or(at.user, at.stale)}, nil
+	case former != nil && !req.NoUndo:
+		return entry{offer: &pb.UndoOffer{LeftAt: former.LeftAt, OtherAccount: at.user != ""}}, nil
 	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
 		return in, err
+	case req.Undo:
+		return in, entity.Errorf(entity.Expired, "this cannot undo a change of any account")
 	case at.barred != nil:
 		return in, at.barred
 	case !user.CreateUsers.Of(v.Policy):

@@ -35,6 +35,10 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	for _, c := range listed(v) {
 		resp.Credentials = append(resp.Credentials, item(c))
 	}
+	for _, f := range waysBack(v) {
+		warn := f.LeftBy != v.Caller().Device || !within(v, f.LeftAt, remindAfter.Of(v))
+		resp.Former = append(resp.Former, &pb.FormerItem{Way: f.Credential.Way, Label: f.Credential.Label, LeftAt: f.LeftAt, Until: f.Until, Warn: warn})
+	}
 	for key, d := range known.Scan(v, nil) {
 		if key == thisDevice(v) && user.Waits(v, d) {
 			resp.TrustedAt = d.TrustedAt
@@ -74,6 +78,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		if len(listed(tx)) == 0 {
 			setConfirmed(tx) // They can go on to add more.
 		}
+		keepWayBack(tx, user.Credential(tx, c.Way))
 		replace(tx, c, req.Replaces)
 		noteNumber(tx, req.Proved)
 	}
@@ -114,9 +119,10 @@ func several(way pb.Credential_Way) bool {
 
 // add stores a credential, in the place of an earlier one of its kind.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
-	own := user.Credentials.Edit(tx)
-	if !several(c.Way) {
-		unlist(tx, own, pb.FindCredential(own.Credentials, c.Way, ""))
+	own, what := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED
+	if old := pb.FindCredential(own.Credentials, c.Way, ""); old != nil && !several(c.Way) {
+		unlist(tx, own, old)
+		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
 	own.LastId++
 	c = c.CloneVT()
@@ -128,7 +134,7 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	if c.Way.Leads() {
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.HoldNameRequest{Name: c.Name, Replaces: replaces})
 	}
-	changed(tx, own, c.Way, pb.SecurityEntry_CREDENTIAL_ADDED)
+	changed(tx, own, c.Way, what)
 }
 
 // drop removes a credential, which may be nil.
@@ -180,6 +186,7 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 				own.NumberRemovedAt = tx.Now().UnixMilli()
 				user.Credentials.Put(tx, own)
 			}
+			keepWayBack(tx, c)
 			drop(tx, c)
 			endConfirmations(tx)
 			endWaitsWith(tx, c.Way)
@@ -236,7 +243,11 @@ func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialRespo
 
 // erased frees the names of an erased person.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	for _, c := range user.Credentials.Edit(tx).Credentials {
+	all := user.Credentials.Edit(tx).Credentials
+	for _, f := range formerNames.Scan(tx, nil) {
+		all = append(all, f.Credential)
+	}
+	for _, c := range all {
 		if c.Way.Leads() {
 			barName(tx, c)
 			user.Forgotten(tx, entity.Name(tx.Self().Tenant, c.Name))
@@ -247,13 +258,20 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 
 // barName keeps a name that leaves the account from opening a new one, if the user is kept out of this one.
 func barName(tx *entity.Tx, c *pb.Credential) {
-	account, _ := user.Accounts.Get(tx)
-	age, _ := user.Ages.Get(tx)
-	name := entity.Name(tx.Self().Tenant, c.Name)
-	switch until := max(user.FrozenUntil(tx), user.AgeRefused(tx, age.GetRefusedUntil())); {
-	case account.GetSuspendedFor() != "":
-		tx.Tell(name, &pb.BarNameRequest{})
-	case until != 0:
-		tx.Tell(name, &pb.BarNameRequest{Until: until})
+	if req := barFor(tx); req != nil {
+		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), req)
 	}
+}
+
+// barFor returns the bar for the user's names, or nil if they are not kept out.
+func barFor(v entity.Viewer) *pb.BarNameRequest {
+	account, _ := user.Accounts.Get(v)
+	age, _ := user.Ages.Get(v)
+	switch until := max(user.FrozenUntil(v), user.AgeRefused(v, age.GetRefusedUntil())); {
+	case account.GetSuspendedFor() != "":
+		return &pb.BarNameRequest{}
+	case until != 0:
+		return &pb.BarNameRequest{Until: until}
+	}
+	return nil
 }

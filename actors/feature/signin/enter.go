@@ -32,6 +32,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
+		Former: waysBack(v), KeptOut: barFor(v) != nil,
 	}, nil
 }
 
@@ -70,14 +71,18 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 		}
 	}
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
-	if !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
+	former := wayBack(tx, req)
+	if !owns(tx, req.First) && former == nil || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
 	}
-	if more := missing(tx, req); more != nil {
+	if more := missing(tx, req, former); more != nil {
 		return more, nil
 	}
 	if err := cmp.Or(spend(tx, req.First), second(tx, req.Second)); err != nil {
 		return nil, err
+	}
+	if former != nil {
+		undo(tx, former, req.Replaces)
 	}
 	meet(tx, req)
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
@@ -85,9 +90,13 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 }
 
 // missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
-// may be the new owner of a number learns nothing about the account.
-func missing(tx *entity.Tx, req *pb.EnterRequest) *pb.EnterResponse {
+// may be the new owner of a number learns nothing about the account. A former name needs no second password that
+// has come after it.
+func missing(tx *entity.Tx, req *pb.EnterRequest, former *pb.FormerName) *pb.EnterResponse {
 	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
+	if former != nil && !former.Guarded {
+		password = nil
+	}
 	switch {
 	case req.Second != nil, req.First.Credential.Way == pb.Credential_PASSKEY, password == nil && !recycled:
 		return nil

@@ -2,6 +2,7 @@ package signin
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"kith/actors/entity"
@@ -18,8 +19,9 @@ var barredFor = entity.NewSpan("suspension_outlasts_account", 30*day, entity.Set
 		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})
 
 var (
-	holders = entity.OneRow[pb.CredentialHolder]()
-	bars    = entity.OneRow[pb.BarredName]()
+	holders       = entity.OneRow[pb.CredentialHolder]()
+	formerHolders = entity.TableBy[pb.FormerHolderKey]()
+	bars          = entity.OneRow[pb.BarredName]()
 )
 
 func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, error) {
@@ -29,6 +31,12 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 		until := barred.At + barredFor.Of(v).Milliseconds()
 		if until = min(until, cmp.Or(barred.Until, until)); until > v.Now().UnixMilli() {
 			resp.BarredUntil = until
+		}
+	}
+	first := int64(math.MaxInt64)
+	for _, f := range formerHolders.Scan(v, nil) {
+		if f.Until > v.Now().UnixMilli() && f.Until < first {
+			resp.FormerUserId, first = f.UserId, f.Until
 		}
 	}
 	return resp, nil
@@ -61,6 +69,15 @@ func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse
 		holders.Delete(tx)
 	}
 	return &pb.ReleaseNameResponse{}, nil
+}
+
+func leave(tx *entity.Tx, req *pb.LeaveNameRequest) (*pb.LeaveNameResponse, error) {
+	if key := (pb.FormerHolderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)}); req.Until == 0 {
+		formerHolders.Delete(tx, key)
+	} else {
+		formerHolders.Put(tx, key, &pb.FormerHolder{UserId: req.UserId, Until: req.Until})
+	}
+	return &pb.LeaveNameResponse{}, nil
 }
 
 func bar(tx *entity.Tx, req *pb.BarNameRequest) (*pb.BarNameResponse, error) {

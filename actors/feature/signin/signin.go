@@ -5,7 +5,8 @@
 // to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
 // device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
 // reset.go is the way back without the second password. reminders.go asks about each new device a second
-// time, and strangers.go takes from a thief what they have gained.
+// time, strangers.go takes from a thief what they have gained, and former.go lets an address that they have
+// replaced undo that.
 package signin
 
 import (
@@ -26,6 +27,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Query(holder),
 	entity.Command(hold),
 	entity.Command(release),
+	entity.Command(leave),
 	entity.Command(bar),
 
 	entity.Query(look),

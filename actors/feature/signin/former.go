@@ -1,0 +1,131 @@
+package signin
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Whoever holds an unlocked phone reads its codes, and can replace the address that gets them. So a former
+// address or number can undo that for some days. Between two names the one that was added first wins.
+
+var undoFor = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
+	About: "is how long a code for a mail address or a phone number that was replaced or removed can undo that change, and what has followed it. " +
+		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
+
+// maxFormerNames bounds those of a user. The youngest go first, so that a thief cannot push out the owner's.
+const maxFormerNames = 8
+
+// formerNames are sorted by age. A row stays when its name comes back.
+var formerNames = entity.TableBy[pb.FormerNameKey]()
+
+func formerKey(f *pb.FormerName) pb.FormerNameKey {
+	return pb.FormerNameKey{Number: uint64(f.Credential.Id)}
+}
+
+// keepWayBack is called before the caller replaces or removes a credential, which may be nil.
+func keepWayBack(tx *entity.Tx, c *pb.Credential) {
+	if c.GetWay() != pb.Credential_MAIL && c.GetWay() != pb.Credential_PHONE || tx.Caller().Key() != "" {
+		return
+	}
+	now, until := tx.Now().UnixMilli(), tx.Now().Add(undoFor.Of(tx)).UnixMilli()
+	row := &pb.FormerName{
+		Credential: c, LeftAt: now, LeftBy: tx.Caller().Device, Until: until, KeptUntil: until,
+		Guarded: user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil,
+	}
+	for _, old := range formerNames.Scan(tx, nil) {
+		if old.Credential.Name != c.Name {
+			continue
+		}
+		// A name that has undone a change gets no new time, so that a fight ends. It does not lose the rest
+		// of its time either: a thief could use it up while they have the phone.
+		if row.Credential = old.Credential; old.KeptUntil > max(old.Until, now) {
+			row.Until, row.KeptUntil = old.Until, old.KeptUntil
+		}
+	}
+	if row.Until <= now || row.Credential == c && newcomer(tx, c) {
+		return
+	}
+	formerNames.Put(tx, formerKey(row), row)
+	tellName(tx, row, row.Until)
+	kept := 0
+	endWaysBack(tx, func(*pb.FormerName) bool { kept++; return kept > maxFormerNames })
+}
+
+// newcomer reports whether a name has come lately, beside an older way to sign in. It may be a thief's, which
+// the owner has to be able to remove for good.
+func newcomer(tx *entity.Tx, c *pb.Credential) bool {
+	named := user.Profiles.Edit(tx).Username != ""
+	return within(tx, c.AddedAt, undoFor.Of(tx)) &&
+		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id < c.Id && opens(other, named) })
+}
+
+func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
+	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until})
+}
+
+func endWaysBack(tx *entity.Tx, matches func(*pb.FormerName) bool) {
+	for key, f := range formerNames.Scan(tx, nil) {
+		if matches(f) {
+			formerNames.Delete(tx, key)
+			tellName(tx, f, 0)
+		}
+	}
+}
+
+// waysBack returns the former names that can undo their change now. One that needs a second password cannot
+// while there is none, or while it is the address that recovers it.
+func waysBack(v entity.Viewer) (all []*pb.FormerName) {
+	for _, f := range formerNames.Scan(v, nil) {
+		inTime := f.LeftAt <= v.Now().UnixMilli() && v.Now().UnixMilli() < f.Until
+		twoSteps := user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && user.Credential(v, pb.Credential_RECOVERY_MAIL).GetName() != f.Credential.Name
+		if inTime && (twoSteps || !f.Guarded) && !owns(v, &pb.Proved{Credential: f.Credential}) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// wayBack returns the former name with which a request wants to undo a change, or nil.
+func wayBack(v entity.Viewer, req *pb.EnterRequest) *pb.FormerName {
+	for _, f := range waysBack(v) {
+		if req.Undo && f.Credential.Name == req.First.Credential.Name {
+			return f
+		}
+	}
+	return nil
+}
+
+// undo brings a former name back, and removes what may be a thief's. They may have brought it just before the
+// change. Older devices stay, and are warned of the caller's like of any other: it may be the thief who calls.
+func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
+	back, lately := f.Credential, f.LeftAt-remindAfter.Of(tx).Milliseconds()
+	dropNewNumber(tx)
+	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
+		gone := c.Way == back.Way || c.Way == pb.Credential_OTHER_DEVICE || c.Id > back.Id && c.AddedAt >= lately
+		if c.Way == pb.Credential_SECOND_PASSWORD || c.Way == pb.Credential_RECOVERY_MAIL {
+			gone = !f.Guarded
+		}
+		if gone {
+			drop(tx, c)
+		}
+	}
+	endWaysBack(tx, func(other *pb.FormerName) bool { return other.Credential.Id > back.Id })
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool {
+		return d.AddedAt >= f.LeftAt || d.Reminder != nil && d.AddedAt >= f.LeftAt-undoFor.Of(tx).Milliseconds()
+	})...)
+	endConfirmations(tx)
+
+	f = f.CloneVT()
+	f.KeptUntil = f.Until + undoFor.Of(tx).Milliseconds()
+	formerNames.Put(tx, formerKey(f), f)
+	own := user.Credentials.Edit(tx)
+	own.Credentials = append(own.Credentials, back)
+	user.Credentials.Put(tx, own)
+	tx.Tell(entity.Name(tx.Self().Tenant, back.Name), &pb.HoldNameRequest{Name: back.Name, Replaces: replaces})
+	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_CHANGE_UNDONE, Way: back.Way, Detail: back.Label})
+	tx.Emit(&pb.CredentialsChanged{})
+}
