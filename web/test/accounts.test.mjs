@@ -300,8 +300,50 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
 
   await laptop.press('Change Phone number');
   await byCode(laptop, 'Old number', numbers[0]);
+  await laptop.enters({ 'New number': address });
+  await laptop.looksAt('Enter a phone number that begins');
   await byCode(laptop, 'New number', numbers[1]);
   await laptop.sees('+44…56');
+});
+
+withAccounts('a former address undoes its replacement, on a device that warns and on one that was signed out', [], async ({ device }) => {
+  const [ann, eve, evesMail] = [await device(phone), await device(), 'eve@example.org'];
+  await ann.byCode();
+  await ann.namesHerself();
+  await eve.byCode();
+  await ann.press('It was me');
+  const replaces = async () => {
+    await eve.isAnn();
+    await eve.goes('#/settings/security');
+    await eve.press('Change Mail address');
+    await eve.enters({ 'Mail address': '+447700900123' });
+    await eve.looksAt('Enter a mail address.');
+    await eve.byCode('Mail address', evesMail);
+    await eve.done();
+    await eve.looksAt('Former, until');
+    await eve.sees(/^Replaced$/);
+    await ann.looksAt('was replaced or removed in your account');
+  };
+  await replaces();
+  await ann.press('Undo the change');
+  await ann.byCode('Mail address');
+  await ann.looksAt('The change is undone');
+  await ann.press('OK');
+  await eve.sees('This device was signed out');
+
+  await eve.byCode();
+  await ann.press('It was me');
+  await replaces();
+  await eve.goes('#/settings/devices');
+  await eve.press('Sign out all other devices');
+  await eve.page.getByRole('dialog').getByRole('button', { name: /^Sign out/ }).click();
+  await ann.sees('This device was signed out');
+  await ann.done();
+  await ann.byCode();
+  await ann.looksAt('Undo the change?');
+  await ann.press('Undo the change');
+  await ann.isAnn();
+  await eve.sees('This device was signed out');
 });
 
 withAccounts('when strangers have used up the codes of a number, a long one works', [...calls, 'policy.codes_per_day=1'], async ({ sms, device }) => {

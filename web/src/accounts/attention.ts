@@ -1,13 +1,13 @@
 // What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
-// unusual sign-in, a reset of their second password, a new number that waits.
+// unusual sign-in, a reset of their second password, a new number that waits, an address that was replaced.
 
-import { installation, knock, renews } from '../api/door.ts';
+import { installation, knock, renews, shelf } from '../api/door.ts';
 import { call } from '../api/link.ts';
-import type { CredentialItem, UnusualSignIn } from '../api/types.gen.ts';
+import type { CredentialItem, FormerItem, UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
-import { add, confirmed, failed, stopNewNumber } from './changes.ts';
+import { add, confirmed, failed, stopNewNumber, undo } from './changes.ts';
 import { linkIn, newcomer } from './own.ts';
 import { fromProvider } from './proofs.ts';
 import { inSheet } from './step.tsx';
@@ -17,14 +17,19 @@ import { say } from './words.ts';
 const said = new Set<unknown>();
 const news = (about: unknown) => about && !said.has(about) && said.add(about);
 
+/** accepted is where this device keeps the times of changes that were the person's own. No other device can answer for it. */
+const accepted = 'kith-own-changes';
+
 export function attend() {
   const [returned, link] = [fromProvider(), linkIn(location.hash)];
   if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
-  else void call('Credentials.List', {}).then(({ unusual = [], reset_at, new_number }) => { // What the device has kept may be settled.
+  else void call('Credentials.List', {}).then(({ unusual = [], former = [], reset_at, new_number }) => { // What the device has kept may be settled.
     const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
+    const gone = !stranger && former.find((f) => f.warn && !shelf[accepted]?.includes(`${f.left_at}`) && news(f.left_at));
     if (stranger) warn(stranger);
+    else if (gone) warnOfFormer(gone, former);
     else if (news(reset_at)) warnOfReset(reset_at!);
     else if (news(new_number?.added_at)) warnOfNumber(new_number!);
   }, () => {});
@@ -60,6 +65,17 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   inSheet({
     title: say.wasItYou, says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
     main: [say.notMe, end, 'bad'], others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
+  });
+}
+
+function warnOfFormer(gone: FormerItem, all: FormerItem[]) {
+  const accept = () => {
+    shelf[accepted] = all.map((f) => `${f.left_at}`).filter((at) => at === `${gone.left_at}` || shelf[accepted]?.includes(at)).join();
+    closeSheet();
+  };
+  inSheet({
+    title: say.wasItYou, says: say.formerWarning(gone.label!, moment(gone.left_at!), moment(gone.until!)),
+    main: [say.undoChange, () => undo(gone), 'bad'], others: [[say.itWasMe, accept]],
   });
 }
 

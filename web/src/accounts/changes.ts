@@ -1,11 +1,13 @@
 // Adding and removing ways to sign in. Each change may first ask the person to confirm who they are.
 
-import { installation, knock } from '../api/door.ts';
-import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.gen.ts';
+import { installation, knock, take } from '../api/door.ts';
+import { Refused } from '../api/link.ts';
+import type { AddCredentialRequest, CredentialItem, FinishSignInRequest, FormerItem, Proof } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
-import { askWays, byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, providers, toProvider, ways } from './proofs.ts';
+import { own } from './own.ts';
+import { askWays, byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, only, providers, toProvider, ways } from './proofs.ts';
 import { inSheet, why, type Button } from './step.tsx';
 import { say } from './words.ts';
 
@@ -41,6 +43,9 @@ function confirm(all: CredentialItem[], then: () => unknown) {
   });
 }
 
+const leavesWayBack = (way: Way) => (way === 'MAIL' || way === 'PHONE') && own.value.credentials?.some((c) => c.way === way);
+const addressSays = (way: Way) => (leavesWayBack(way) ? `${say.addressSays}\n\n${say.wayBackSays}` : say.addressSays);
+
 /** set asks for a new credential of a kind. */
 export async function set(way: Way) {
   const title = say.ways[way];
@@ -56,28 +61,43 @@ export async function set(way: Way) {
     });
   }
   return inSheet({
-    title, says: say.addressSays, fields: [[title, 'name']],
-    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => add({ proof, recovery: way === 'RECOVERY_MAIL' }))],
+    title, says: addressSays(way), fields: [[title, 'MAIL']],
+    main: [say.sendCode, (to) => byCode(inSheet, only('MAIL', to), (proof) => add({ proof, recovery: way === 'RECOVERY_MAIL' }))],
   });
 }
 
 /** changeNumber asks for a code to the old number before that to the new one. Whoever has lost the old one has to wait. */
 export const changeNumber = () => void knock('Credentials.List', {}).then(({ credentials = [], number_confirmed, trusted_at }) => {
   const old = credentials.find((c) => c.way === 'PHONE');
+  const title = old ? say.newNumber : say.ways.PHONE;
   const askNew = (number_lost?: boolean) => inSheet({
-    title: say.newNumber, says: number_lost ? say.numberLostSays : say.addressSays, fields: [[say.newNumber, 'name']],
-    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => add({ proof, number_lost }))],
+    title, says: number_lost ? say.numberLostSays : addressSays('PHONE'), fields: [[title, 'PHONE']],
+    main: [say.sendCode, (to) => byCode(inSheet, only('PHONE', to), (proof) => add({ proof, number_lost }))],
   });
   const onward = () => confirmed(askNew);
   if (!old || number_confirmed || trusted_at) return onward();
   const lost: Button = [say.numberLost, () => (credentials.length > 1 ? confirmed(() => askNew(true)) : askNew(true)), 'plain'];
   return inSheet({
-    title: say.oldNumber, says: `${say.oldNumberSays(old.label!)} ${say.typeItWhole}`, fields: [[say.oldNumber, 'name']], others: [lost],
-    main: [say.sendCode, (to) => byCode(inSheet, to, (proof) => knock('Credentials.Confirm', { proof, number: true, installation: installation() }).then(onward), [lost])],
+    title: say.oldNumber, says: `${say.oldNumberSays(old.label!)} ${say.typeItWhole}`, fields: [[say.oldNumber, 'PHONE']], others: [lost],
+    main: [say.sendCode, (to) => byCode(inSheet, only('PHONE', to), (proof) => knock('Credentials.Confirm', { proof, number: true, installation: installation() }).then(onward), [lost])],
   });
 }).catch(failed);
 
 export const stopNewNumber = () => knock('Credentials.StopNewNumber', {}).then(closeSheet);
+
+/** undo brings a former address or number back. It signs this device in anew. */
+export function undo({ label }: FormerItem) {
+  const finish = async (request: FinishSignInRequest): Promise<void> => {
+    const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, installation: installation(), cookie: true });
+    if (second_factor) {
+      return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => finish({ ticket: second_factor.ticket, proof: { answer } })] });
+    }
+    if (tokens?.user_id !== me.value) throw new Refused('invalid', say.otherAccount); // They have typed the address of another one.
+    take(tokens);
+    return inSheet({ title: say.undone, says: say.undoneSays, others: [[t.understood, closeSheet]] });
+  };
+  byKnownAddress(inSheet, label!, (proof) => finish({ proof }));
+}
 
 /** offerSignOut follows a new password, which people often set because somebody else knows the old one. */
 async function offerSignOut() {
@@ -90,6 +110,6 @@ async function offerSignOut() {
 }
 
 export const remove = ({ id, way, label }: CredentialItem) => inSheet({
-  title: say.removeIt, says: [say.ways[way as Way], label].filter(Boolean).join(': '),
+  title: say.removeIt, says: [say.ways[way as Way], label].filter(Boolean).join(': ') + (leavesWayBack(way as Way) ? `\n\n${say.wayBackSays}` : ''),
   main: [say.remove, () => knock('Credentials.Remove', { id }).then(closeSheet), 'bad'], others: [[t.cancel, closeSheet]],
 });

@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { installation, knock } from '../api/door.ts';
+import { Refused } from '../api/link.ts';
 import type { Proof, SignInWaysResponse } from '../api/types.gen.ts';
 import { language, t } from '../text/all.ts';
 import type { Show, Step } from './step.tsx';
@@ -35,11 +36,20 @@ export async function byCode(show: Show, to: string, use: Use, others: Step['oth
   });
 }
 
+/** only returns what was typed if it is of a kind. The server takes both, and would change the other one. */
+export function only(kind: 'MAIL' | 'PHONE', typed: string) {
+  if (!{ MAIL: /.@.+\../, PHONE: /^\+[\d ().-]+$/ }[kind].test(typed)) throw new Refused('invalid', say.enterOnly[kind]);
+  return typed;
+}
+
 /** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
-export const byKnownAddress = (show: Show, label: string, use: Use, others?: Step['others'], ticket?: string) => show({
-  title: say.codeTo(label), says: say.typeItWhole, fields: [[label.includes('@') ? say.ways.MAIL : say.ways.PHONE, 'name']],
-  main: [say.sendCode, (to) => byCode(show, to, use, others, { ticket })], others,
-});
+export function byKnownAddress(show: Show, label: string, use: Use, others?: Step['others'], ticket?: string) {
+  const kind = label.includes('@') ? 'MAIL' : 'PHONE';
+  show({
+    title: say.codeTo(label), says: say.typeItWhole, fields: [[say.ways[kind], kind]],
+    main: [say.sendCode, (to) => byCode(show, only(kind, to), use, others, { ticket })], others,
+  });
+}
 
 export async function byPasskey(): Promise<Proof> {
   const { challenge, options } = await knock('SignIn.UsePasskey', { installation: installation() });

@@ -7,7 +7,7 @@ import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows } from '../look/rows.tsx';
 import { brief, moment } from '../text/all.ts';
-import { changeNumber, confirmed, failed, remove, set, stopNewNumber, type Way } from './changes.ts';
+import { changeNumber, confirmed, failed, remove, set, stopNewNumber, undo, type Way } from './changes.ts';
 import { own } from './own.ts';
 import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { say } from './words.ts';
@@ -29,6 +29,7 @@ function Credentials() {
       <Rows>
         {one('MAIL', mail)}{one('PHONE', sms)}
         {next && <li><Name name={say.newNumber} hint={`${next.label} · ${say.from(moment(next.added_at!))}`} /><button class="button little" disabled={!open.value} onClick={() => stopNewNumber().catch(failed)}>{say.stop}<span class="sr"> {say.newNumber}</span></button></li>}
+        {own.value.former?.map((f) => <li key={f.left_at}><Name name={f.label!} hint={say.formerUntil(moment(f.until!))} /><button class="button little" disabled={!open.value} onClick={() => undo(f)}>{say.undo}<span class="sr"> {f.label}</span></button></li>)}
         {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => <Row key={c.id} name={say.ways[c.way as Way]} has={c} />)}
         {hasPasskeys() && <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />}

@@ -11,6 +11,8 @@ import { say } from './words.ts';
 
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
+  MAIL: { type: 'text', inputMode: 'email', autocomplete: 'email', autocapitalize: 'off', spellcheck: false, required: true },
+  PHONE: { type: 'tel', autocomplete: 'tel', required: true },
   code: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', class: 'digits', required: true },
   longCode: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', required: true },
   password: { type: 'password', autocomplete: 'current-password', required: true },

@@ -74,27 +74,32 @@ function signUp() {
 
 /** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
 async function finish(request: FinishSignInRequest): Promise<string | undefined> {
-  const { tokens, created, second_factor, dormant, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
+  const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
-  else if (dormant) {
+  else if (former) {
+    show({
+      title: say.former, says: [say.formerSays(moment(former.left_at!)), former.other_account && say.formerTaken].filter(Boolean).join(' '),
+      others: [[say.undoChange, () => finish({ ...request, undo: true })], [former.other_account ? say.toOtherAccount : say.numberIsNew, () => finish({ ...request, no_undo: true })], back()],
+    });
+  } else if (dormant) {
     show({
       title: say.dormant, says: say.dormantSays,
       others: [[say.accountIsMine, () => (second_factor ? second(second_factor) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
     });
-  } else if (second_factor) second(second_factor);
+  } else if (second_factor) second(second_factor, request.undo);
   return link;
 }
 
-function second({ ticket, hint, recovery, passkey }: SecondFactor) {
+function second({ ticket, hint, recovery, passkey }: SecondFactor, undoing?: boolean) {
   const use = (proof: Proof) => finish({ ticket, proof });
   const reset = async () => {
     const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
     show({ title: say.resetBegun, says: (number_only ? say.numberFreeAt : say.resetAt)(moment(reset_at!)), others: [back()] });
   };
   const forgotten = () => show({
-    title: say.forgotten, says: say.forgottenSays,
-    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], [say.reset, reset], back()],
+    title: say.forgotten, says: undoing ? say.noResetToUndo : say.forgottenSays,
+    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], !undoing && [say.reset, reset], back()],
   });
   show({
     title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],

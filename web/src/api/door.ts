@@ -23,7 +23,7 @@ export async function knock<M extends Method>(method: M, request: Request<M>): P
 }
 
 /** shelf is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
-const shelf: Record<string, string | undefined> = (() => {
+export const shelf: Record<string, string | undefined> = (() => {
   try { return localStorage; } catch { return {}; }
 })();
 

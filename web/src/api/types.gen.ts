@@ -464,7 +464,8 @@ export interface Methods {
    */
   'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
   /**
-   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
+   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free, but can
+   * undo the change for a week (SignIn.Finish).
    * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
@@ -472,7 +473,7 @@ export interface Methods {
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
   /** SetPassword sets the caller's password, or their second password. */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
-  /** Remove is refused for the last way to sign in. */
+  /** Remove is refused for the last way to sign in. An address or a number can undo it, as after Add. */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
   /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
@@ -3407,6 +3408,9 @@ export type SecurityEntryWhat =
   /** detail: the reason. */
   | 'SUSPENDED'
   | 'REINSTATED'
+  | 'CREDENTIAL_REPLACED'
+  /** A former address or number has come back. detail: its label. */
+  | 'CHANGE_UNDONE'
   | 'AGE_CORRECTED';
 
 /** A Doubt is a reason why a sign-in is unusual. */
@@ -3710,14 +3714,23 @@ export interface FinishSignInRequest {
   /** For pages: put the refresh token into a cookie that scripts cannot read. */
   cookie?: boolean;
   request_id?: string;
+  /**
+   * The answers to `former`. With undo the address or the number comes back to the account that it has left.
+   * Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
+   * password from before it is still asked for.
+   */
+  undo?: boolean;
+  no_undo?: boolean;
 }
 
 export interface FinishSignInResponse {
-  // At most one of the next 3.
+  // At most one of the next 4.
   tokens?: Tokens;
   second_factor?: SecondFactor;
   /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
   link?: string;
+  /** The address or the number has left an account in the last days. Repeat the call with undo or no_undo. */
+  former?: UndoOffer;
   /** The account is new. */
   created?: boolean;
   /**
@@ -3725,6 +3738,13 @@ export interface FinishSignInResponse {
    * does not open that account alone. Use another way, or repeat the call with sign_up.
    */
   dormant?: boolean;
+}
+
+export interface UndoOffer {
+  /** Unix milliseconds. */
+  left_at?: number;
+  /** It has one now. no_undo opens that instead of a new one, and undo takes it from there. */
+  other_account?: boolean;
 }
 
 export interface SecondFactor {
@@ -3784,6 +3804,18 @@ export interface ListCredentialsResponse {
   number_confirmed?: boolean;
   /** It waits, because there was no code for the old one. added_at is the end. */
   new_number?: CredentialItem;
+  former?: FormerItem[];
+}
+
+/** A FormerItem is an address or a number that was replaced or removed, and can undo that with SignIn.Finish. */
+export interface FormerItem {
+  way?: CredentialWay;
+  label?: string;
+  /** Unix milliseconds, like until. */
+  left_at?: number;
+  until?: number;
+  /** Ask whether it was them. The device that has made the change asks some hours later, as for a reminder. */
+  warn?: boolean;
 }
 
 export interface CredentialItem {

@@ -9,7 +9,7 @@ import { ended, signedOut } from '../api/link.ts';
 import { forget, keep, type Session } from '../api/session.ts';
 import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
-import { Sheets } from '../look/sheet.tsx';
+import { closeSheet, Sheets } from '../look/sheet.tsx';
 import { erase } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
@@ -22,6 +22,7 @@ export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => {
     if (ended.value !== signedOut) return;
+    closeSheet();
     forget(); // Somebody else may have the device now.
     void erase();
   }, [ended.value]);

@@ -18,7 +18,7 @@ export const en = {
   wasDeleted: 'Your account was deleted',
   wasDeletedSays: 'Nothing of you is left on this device. The server deletes the rest within a minute.',
   ended: {
-    signedOut: { title: 'This device was signed out', says: 'Your chats were deleted from it. Sign in again to go on where you were.', link: true },
+    signedOut: { title: 'This device was signed out', says: 'Your chats were deleted from it. Unless your account was deleted too, sign in again to go on where you were.', link: true },
     expired: { title: 'Sign in again', says: 'Your last sign-in has reached its end. Afterwards you go on where you were.', link: true },
     invalid: { title: 'This link does not work', says: 'This server does not accept it. Ask for a new one.', link: true },
     replaced: { title: 'Kith is open elsewhere', says: 'You have opened it in many newer windows, so this one was disconnected.', link: false },

@@ -16,7 +16,7 @@ export const zh: Later = {
   wasDeleted: '你的账号已注销',
   wasDeletedSays: '此设备上已没有你的任何内容。服务器会在一分钟内删除其余内容。',
   ended: {
-    signedOut: { title: '此设备已退出登录', says: '你的聊天已从此设备删除。重新登录后，可以从上次的地方继续。', link: true },
+    signedOut: { title: '此设备已退出登录', says: '你的聊天已从此设备删除。如果账号未被删除，重新登录后可以从上次的地方继续。', link: true },
     expired: { title: '请重新登录', says: '上次登录已过期。重新登录后，可以从上次的地方继续。', link: true },
     invalid: { title: '此链接无效', says: '服务器不接受它。请索取新的链接。', link: true },
     replaced: { title: 'Kith 已在别处打开', says: '你在许多新窗口中打开了它，因此这个窗口已断开。', link: false },
