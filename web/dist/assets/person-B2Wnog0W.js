@@ -1,1 +1,0 @@
-export{t as Person}from"./person-1S4-URo9.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-DXkq77O3.js";

@@ -1,1 +1,0 @@
-import{Dt as e,q as t}from"./first-xW7kNOkK.js";import{t as n}from"./all-Map5t-tM.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};
