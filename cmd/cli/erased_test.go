@@ -84,7 +84,9 @@ func (s *served) purgesAfter(t *testing.T, passed time.Duration) {
 	s.settled()
 	p := s.purger
 	p.mu.Lock()
-	p.began, p.erased = p.began-int64(passed.Seconds()), p.erased-int64(passed.Seconds())
+	for _, at := range []*int64{&p.began, &p.erased, &p.first} {
+		*at -= int64(passed.Seconds())
+	}
 	began := p.began
 	p.mu.Unlock()
 	for since, done := time.Now(), false; !done; time.Sleep(settleEvery) {

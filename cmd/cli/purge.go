@@ -106,7 +106,7 @@ func (p *purger) due() time.Time {
 	}
 	due, erased := began.Add(p.every), p.erased
 	if p.uncovered(p.first) { // Later erasures must not put it off.
-		erased = p.first
+		erased = min(erased, p.first)
 	}
 	if forgotten := time.Unix(erased, 0).Add(purgeAfter); p.uncovered(erased) {
 		if early := began.Add(max(forgotten.Sub(began), purgeRest*p.took)); early.Before(due) {
