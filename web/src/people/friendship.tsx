@@ -5,11 +5,12 @@ import { Icon } from '../look/icons.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { asking as askingSheet } from './asking.tsx';
 import { accept, decline, remove, way, withdraw } from './friends.ts';
 import { pending } from './pending.ts';
 import { Tags } from './tags.tsx';
 import { say } from './words.ts';
+
+const openAsking = async (id: string) => openSheet((await import('./asking.tsx')).asking(id));
 
 export function Friendship({ id }: { id: string }) {
   const name = nameOf(person(id));
@@ -20,7 +21,7 @@ export function Friendship({ id }: { id: string }) {
   }
   if (request?.sent) return <Now says={say.youAsked} act={say.takeBack} does={() => withdraw(id)} />;
   if (request) return <Wants request={request} name={name} />;
-  return <li><button class="wide" onClick={() => openSheet(askingSheet(id))}><Icon name="people" />{say.askFriend}</button></li>;
+  return <li><button class="wide" onClick={() => void openAsking(id)}><Icon name="people" />{say.askFriend}</button></li>;
 }
 
 const Now = ({ says, act, does }: { says: string; act: string; does: () => void }) => (

@@ -14,8 +14,9 @@ import { t } from '../text/all.ts';
 import { TooYoung } from './age.tsx';
 import { Following } from './following.tsx';
 import { Friendship } from './friendship.tsx';
-import { naming } from './naming.tsx';
 import { say } from './words.ts';
+
+const openNaming = async (id: string) => openSheet((await import('./naming.tsx')).naming(id));
 
 export function Ways({ id }: { id: string }) {
   const { named, blocked } = person(id);
@@ -23,7 +24,7 @@ export function Ways({ id }: { id: string }) {
     <>
       {!blocked && <Friendship id={id} />}
       {!blocked && <Following id={id} />}
-      <li><button class="wide" onClick={() => openSheet(naming(id))}><Icon name={named ? 'write' : 'plus'} />{named ? say.rename : say.saveContact}</button></li>
+      <li><button class="wide" onClick={() => void openNaming(id)}><Icon name={named ? 'write' : 'plus'} />{named ? say.rename : say.saveContact}</button></li>
       <TooYoung id={id} />
       <li><button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : askBlock(id))}><Icon name="block" />{blocked ? t.unblock : t.block}</button></li>
     </>
