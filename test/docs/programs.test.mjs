@@ -40,7 +40,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
   await server.call(server.token('bob', 'phone'), 'Devices.List');
   const text = await get('/openapi.json');
   const check = describes(text);
-  const methods = Object.values(JSON.parse(text).paths).map((path) => path.post);
+  const methods = Object.values(JSON.parse(text).paths).flatMap((path) => path.post ?? []); // The copy is a download, and no method.
   // Each method has a caller of its own, because some of them end an account. Each has a group with a message.
   for (const [i, m] of methods.entries()) {
     m.page = await get(m.externalDocs.url);
