@@ -43,6 +43,7 @@ func (d *driver) meet() {
 			decide(d.w.rng.IntN(2), d.pick("Friends.Ask", "Friends.Decline", "Friends.Withdraw", "Friends.Remove", "Friends.SetRules"))
 		}
 		decide(1-who, "Friends.Accept")
+		decide(who, "Friends.Tag")
 		decide(d.w.rng.IntN(2), d.pick("Friends.Accept", "Friends.Remove", "Privacy.Unblock"))
 	}
 	who := d.w.rng.IntN(2) // Somebody blocks a person who is just becoming their friend.
