@@ -29,11 +29,13 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	case *pb.Content_Text:
 		return validateText(v, t.Text, own)
 	case *pb.Content_Image:
-		return firstError(media(t.Image.GetMedia()), caption(p, t.Image.GetCaption()))
+		return validateImage(p, t.Image)
 	case *pb.Content_Voice:
-		return media(t.Voice.GetMedia())
+		return validateVoice(t.Voice)
 	case *pb.Content_Video:
-		return firstError(media(t.Video.GetMedia()), caption(p, t.Video.GetCaption()))
+		return validateVideo(p, t.Video)
+	case *pb.Content_Album:
+		return validateAlbum(p, t.Album)
 	case *pb.Content_File:
 		return firstError(media(t.File.GetMedia()), caption(p, t.File.GetCaption()))
 	case *pb.Content_Sticker:
@@ -134,6 +136,8 @@ func Words(c *pb.Content) string {
 		return t.Video.GetCaption()
 	case *pb.Content_File:
 		return t.File.GetCaption()
+	case *pb.Content_Album:
+		return t.Album.GetCaption()
 	}
 	return ""
 }
@@ -145,8 +149,6 @@ func UTF16Units(s string) (n int) {
 	}
 	return n
 }
-
-func media(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }
 
 func caption(p *entity.Policy, s string) error {
 	if n := UTF16Units(s); n > maxCaptionUTF16.Of(p) {

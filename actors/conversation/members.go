@@ -81,7 +81,7 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, from 
 	}
 	key, m := enroll(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
-	m.JoinedOrdinal = tx.Head().Ordinal
+	m.JoinedOrdinal, m.Expelled = tx.Head().Ordinal, false
 	m.Added = info.Type == pb.Conversation_GROUP && user != tx.Caller().User && tx.Caller().Key() == ""
 	m.Readable = open(m.Readable, from)
 	putMember(tx, key, m)
@@ -137,6 +137,14 @@ func Exit(tx *entity.Tx, said entity.Message, user string) {
 	unseat(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 	Info.Put(tx, info)
+}
+
+// Expel notes that somebody is not a member any more against their will.
+func Expel(tx *entity.Tx, user string) {
+	key := memberKey(tx, user)
+	m := Members.Edit(tx, key)
+	m.Expelled = true
+	putMember(tx, key, m)
 }
 
 // unseat updates the rows of a member who has left with the event at seq.

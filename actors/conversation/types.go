@@ -52,6 +52,9 @@ func Sendable(v entity.Viewer, c *pb.Content) bool {
 // clients cannot send, because the rows of their feature stay with the original. Other content
 // that clients cannot send is refused.
 func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
+	if c.GetImage().GetOnce() {
+		return nil, entity.Errorf(entity.Denied, "a picture that opens once cannot be forwarded")
+	}
 	if custom := c.GetCustom(); custom != nil {
 		return c, validateCustom(v, custom, nil)
 	}

@@ -145,7 +145,10 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 }
 
 // takesText reports whether `to` is a string, from which the number of the entity is computed.
-func (m *Method) takesText() bool { return m.page || m.kind.Number != nil }
+// Entities may also name each other by their numbers.
+func (m *Method) takesText() bool {
+	return m.page || m.kind.Number != nil && !(m.Internal && m.to.Kind() == protoreflect.Uint64Kind)
+}
 
 // methodName is what clients call an rpc: "Reactions.React".
 func methodName(rpc protoreflect.MethodDescriptor) string {
@@ -232,7 +235,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 		return Office(t), nil
 	case m.to == nil:
 		return c.Caller.Ref(), nil
-	case m.kind.Number != nil:
+	case m.takesText():
 		id := m.kind.Number(t, c.Req.ProtoReflect().Get(m.to).String())
 		if id == 0 {
 			return Ref{}, Errorf(Invalid, "%s is not a %s id", m.to.Name(), strings.ToLower(m.On.String()))

@@ -56,3 +56,8 @@ func (v *View) caughtUp(at int64) int64 {
 	}
 	return at
 }
+
+// CaughtUp returns the time of a row, in Unix milliseconds, as Happened does that of an event.
+func (v *View) CaughtUp(at int64) time.Time {
+	return time.UnixMilli(min(v.now.UnixMilli(), v.caughtUp(at)))
+}

@@ -11,6 +11,7 @@ import (
 	"kith/actors/feature/devices"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
+	"kith/actors/feature/files"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
@@ -49,6 +50,7 @@ var All = []entity.Feature{
 	channels.Feature,
 	pages.Feature,
 	messages.Feature,
+	files.Feature,
 	pins.Feature,
 	polls.Feature,
 	reactions.Feature,

@@ -1469,6 +1469,7 @@ type Content struct {
 	//	*Content_Location
 	//	*Content_Contact
 	//	*Content_Custom
+	//	*Content_Album
 	Type          isContent_Type `protobuf_oneof:"type"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1601,6 +1602,15 @@ func (x *Content) GetCustom() *Custom {
 	return nil
 }
 
+func (x *Content) GetAlbum() *Album {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Album); ok {
+			return x.Album
+		}
+	}
+	return nil
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -1645,6 +1655,10 @@ type Content_Custom struct {
 	Custom *Custom `protobuf:"bytes,10,opt,name=custom,proto3,oneof"`
 }
 
+type Content_Album struct {
+	Album *Album `protobuf:"bytes,12,opt,name=album,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -1664,6 +1678,8 @@ func (*Content_Location) isContent_Type() {}
 func (*Content_Contact) isContent_Type() {}
 
 func (*Content_Custom) isContent_Type() {}
+
+func (*Content_Album) isContent_Type() {}
 
 type Text struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1787,9 +1803,11 @@ func (x *TextEntity) GetValue() string {
 	return ""
 }
 
+// Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
+// rest, and the size and the blur of a picture.
 type Media struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // Reference to the file. The app defines its format; the server only stores it.
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // Refs of this server begin with "kith-". Others are the app's, and are only stored.
 	Mime          string                 `protobuf:"bytes,2,opt,name=mime,proto3" json:"mime,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1853,6 +1871,8 @@ type Image struct {
 	Width         uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	Caption       string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
+	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash, to show until the picture has loaded.
+	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Each recipient can see it once: see Files.Open. It cannot be forwarded or edited.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1915,11 +1935,25 @@ func (x *Image) GetCaption() string {
 	return ""
 }
 
+func (x *Image) GetBlur() []byte {
+	if x != nil {
+		return x.Blur
+	}
+	return nil
+}
+
+func (x *Image) GetOnce() bool {
+	if x != nil {
+		return x.Once
+	}
+	return false
+}
+
 type Voice struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
 	DurationMs    uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
-	Waveform      []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"`
+	Waveform      []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"` // Up to 256 loudnesses from 0 to 255.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1982,6 +2016,7 @@ type Video struct {
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	DurationMs    uint32                 `protobuf:"varint,4,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
 	Caption       string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
+	Poster        *Image                 `protobuf:"bytes,6,opt,name=poster,proto3" json:"poster,omitempty"` // Without a caption.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2051,6 +2086,66 @@ func (x *Video) GetCaption() string {
 	return ""
 }
 
+func (x *Video) GetPoster() *Image {
+	if x != nil {
+		return x.Poster
+	}
+	return nil
+}
+
+// An Album has two to ten pictures and films.
+type Album struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*Album_Item          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	Caption       string                 `protobuf:"bytes,2,opt,name=caption,proto3" json:"caption,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Album) Reset() {
+	*x = Album{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Album) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Album) ProtoMessage() {}
+
+func (x *Album) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Album.ProtoReflect.Descriptor instead.
+func (*Album) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *Album) GetItems() []*Album_Item {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Album) GetCaption() string {
+	if x != nil {
+		return x.Caption
+	}
+	return ""
+}
+
 type File struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
@@ -2062,7 +2157,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2169,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2182,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2122,7 +2217,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2134,7 +2229,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2147,7 +2242,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2183,7 +2278,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2290,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2303,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Link) GetUrl() string {
@@ -2250,7 +2345,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2357,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2370,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -2310,7 +2405,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2322,7 +2417,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2335,7 +2430,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Contact) GetName() string {
@@ -2369,7 +2464,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2476,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2489,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Custom) GetType() string {
@@ -2425,7 +2520,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2532,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2545,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2494,7 +2589,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2601,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2614,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -2610,7 +2705,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2717,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2730,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -2655,7 +2750,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2762,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2775,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -2708,7 +2803,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2815,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2828,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -2763,7 +2858,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2870,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2883,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -2815,7 +2910,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +2922,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +2935,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -2862,7 +2957,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +2969,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +2982,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -2903,6 +2998,88 @@ func (x *MessagesExpired) GetThrough() uint64 {
 	}
 	return 0
 }
+
+type Album_Item struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Type:
+	//
+	//	*Album_Item_Image
+	//	*Album_Item_Video
+	Type          isAlbum_Item_Type `protobuf_oneof:"type"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Album_Item) Reset() {
+	*x = Album_Item{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Album_Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Album_Item) ProtoMessage() {}
+
+func (x *Album_Item) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
+func (*Album_Item) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33, 0}
+}
+
+func (x *Album_Item) GetType() isAlbum_Item_Type {
+	if x != nil {
+		return x.Type
+	}
+	return nil
+}
+
+func (x *Album_Item) GetImage() *Image {
+	if x != nil {
+		if x, ok := x.Type.(*Album_Item_Image); ok {
+			return x.Image
+		}
+	}
+	return nil
+}
+
+func (x *Album_Item) GetVideo() *Video {
+	if x != nil {
+		if x, ok := x.Type.(*Album_Item_Video); ok {
+			return x.Video
+		}
+	}
+	return nil
+}
+
+type isAlbum_Item_Type interface {
+	isAlbum_Item_Type()
+}
+
+type Album_Item_Image struct {
+	Image *Image `protobuf:"bytes,1,opt,name=image,proto3,oneof"`
+}
+
+type Album_Item_Video struct {
+	Video *Video `protobuf:"bytes,2,opt,name=video,proto3,oneof"`
+}
+
+func (*Album_Item_Image) isAlbum_Item_Type() {}
+
+func (*Album_Item_Video) isAlbum_Item_Type() {}
 
 var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
@@ -2996,7 +3173,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xb6\x03\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xde\x03\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -3008,7 +3185,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\blocation\x18\b \x01(\v2\x11.kith.v1.LocationH\x00R\blocation\x12,\n" +
 	"\acontact\x18\t \x01(\v2\x10.kith.v1.ContactH\x00R\acontact\x12)\n" +
 	"\x06custom\x18\n" +
-	" \x01(\v2\x0f.kith.v1.CustomH\x00R\x06customB\x06\n" +
+	" \x01(\v2\x0f.kith.v1.CustomH\x00R\x06custom\x12&\n" +
+	"\x05album\x18\f \x01(\v2\x0e.kith.v1.AlbumH\x00R\x05albumB\x06\n" +
 	"\x04typeJ\x04\b\v\x10\f\"K\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
@@ -3022,24 +3200,34 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x05Media\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
 	"\x04mime\x18\x02 \x01(\tR\x04mime\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"u\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x9d\x01\n" +
 	"\x05Image\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05width\x18\x02 \x01(\rR\x05width\x12\x16\n" +
 	"\x06height\x18\x03 \x01(\rR\x06height\x12\x18\n" +
-	"\acaption\x18\x04 \x01(\tR\acaption\"j\n" +
+	"\acaption\x18\x04 \x01(\tR\acaption\x12\x12\n" +
+	"\x04blur\x18\x05 \x01(\fR\x04blur\x12\x12\n" +
+	"\x04once\x18\x06 \x01(\bR\x04once\"j\n" +
 	"\x05Voice\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
 	"durationMs\x12\x1a\n" +
-	"\bwaveform\x18\x03 \x01(\fR\bwaveform\"\x96\x01\n" +
+	"\bwaveform\x18\x03 \x01(\fR\bwaveform\"\xbe\x01\n" +
 	"\x05Video\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05width\x18\x02 \x01(\rR\x05width\x12\x16\n" +
 	"\x06height\x18\x03 \x01(\rR\x06height\x12\x1f\n" +
 	"\vduration_ms\x18\x04 \x01(\rR\n" +
 	"durationMs\x12\x18\n" +
-	"\acaption\x18\x05 \x01(\tR\acaption\"Z\n" +
+	"\acaption\x18\x05 \x01(\tR\acaption\x12&\n" +
+	"\x06poster\x18\x06 \x01(\v2\x0e.kith.v1.ImageR\x06poster\"\xac\x01\n" +
+	"\x05Album\x12)\n" +
+	"\x05items\x18\x01 \x03(\v2\x13.kith.v1.Album.ItemR\x05items\x12\x18\n" +
+	"\acaption\x18\x02 \x01(\tR\acaption\x1a^\n" +
+	"\x04Item\x12&\n" +
+	"\x05image\x18\x01 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
+	"\x05video\x18\x02 \x01(\v2\x0e.kith.v1.VideoH\x00R\x05videoB\x06\n" +
+	"\x04type\"Z\n" +
 	"\x04File\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -3128,7 +3316,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*SendRequest)(nil),          // 0: kith.v1.SendRequest
 	(*SendResponse)(nil),         // 1: kith.v1.SendResponse
@@ -3163,82 +3351,89 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*Image)(nil),                // 30: kith.v1.Image
 	(*Voice)(nil),                // 31: kith.v1.Voice
 	(*Video)(nil),                // 32: kith.v1.Video
-	(*File)(nil),                 // 33: kith.v1.File
-	(*Sticker)(nil),              // 34: kith.v1.Sticker
-	(*Link)(nil),                 // 35: kith.v1.Link
-	(*Location)(nil),             // 36: kith.v1.Location
-	(*Contact)(nil),              // 37: kith.v1.Contact
-	(*Custom)(nil),               // 38: kith.v1.Custom
-	(*Forwarded)(nil),            // 39: kith.v1.Forwarded
-	(*MessageSent)(nil),          // 40: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),      // 41: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),        // 42: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),        // 43: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),        // 44: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),       // 45: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),      // 46: kith.v1.MessagesExpired
-	(*Event)(nil),                // 47: kith.v1.Event
+	(*Album)(nil),                // 33: kith.v1.Album
+	(*File)(nil),                 // 34: kith.v1.File
+	(*Sticker)(nil),              // 35: kith.v1.Sticker
+	(*Link)(nil),                 // 36: kith.v1.Link
+	(*Location)(nil),             // 37: kith.v1.Location
+	(*Contact)(nil),              // 38: kith.v1.Contact
+	(*Custom)(nil),               // 39: kith.v1.Custom
+	(*Forwarded)(nil),            // 40: kith.v1.Forwarded
+	(*MessageSent)(nil),          // 41: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),      // 42: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),        // 43: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),        // 44: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),        // 45: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),       // 46: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),      // 47: kith.v1.MessagesExpired
+	(*Album_Item)(nil),           // 48: kith.v1.Album.Item
+	(*Event)(nil),                // 49: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	26, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
 	26, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	39, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	42, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	40, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	43, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
 	26, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	47, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	49, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
 	27, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
 	30, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
 	31, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
 	32, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
-	33, // 12: kith.v1.Content.file:type_name -> kith.v1.File
-	34, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	35, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
-	36, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	37, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	38, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	28, // 18: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	29, // 19: kith.v1.Image.media:type_name -> kith.v1.Media
-	29, // 20: kith.v1.Voice.media:type_name -> kith.v1.Media
-	29, // 21: kith.v1.Video.media:type_name -> kith.v1.Media
-	29, // 22: kith.v1.File.media:type_name -> kith.v1.Media
-	29, // 23: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	29, // 24: kith.v1.Link.media:type_name -> kith.v1.Media
-	26, // 25: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	40, // 26: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	39, // 27: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	42, // 28: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	40, // 29: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	0,  // 30: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	18, // 31: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	20, // 32: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	22, // 33: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	3,  // 34: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	5,  // 35: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	8,  // 36: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	10, // 37: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	12, // 38: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	14, // 39: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	16, // 40: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	24, // 41: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 42: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	19, // 43: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	21, // 44: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	23, // 45: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 46: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 47: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 48: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	11, // 49: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	13, // 50: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	15, // 51: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	17, // 52: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	25, // 53: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	42, // [42:54] is the sub-list for method output_type
-	30, // [30:42] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	34, // 12: kith.v1.Content.file:type_name -> kith.v1.File
+	35, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	36, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
+	37, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
+	38, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	39, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	33, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
+	28, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	29, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
+	29, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
+	29, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
+	30, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
+	48, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	29, // 25: kith.v1.File.media:type_name -> kith.v1.Media
+	29, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	29, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
+	26, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	41, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	40, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	43, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	41, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	30, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	32, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	0,  // 35: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	18, // 36: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	20, // 37: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	22, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	3,  // 39: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	5,  // 40: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
+	8,  // 41: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
+	10, // 42: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
+	12, // 43: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
+	14, // 44: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
+	16, // 45: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	24, // 46: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	1,  // 47: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	19, // 48: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	21, // 49: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	23, // 50: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	4,  // 51: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	6,  // 52: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	9,  // 53: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	11, // 54: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	13, // 55: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	15, // 56: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	17, // 57: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	25, // 58: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	47, // [47:59] is the sub-list for method output_type
+	35, // [35:47] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -3265,6 +3460,11 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Location)(nil),
 		(*Content_Contact)(nil),
 		(*Content_Custom)(nil),
+		(*Content_Album)(nil),
+	}
+	file_actors_feature_messages_messages_proto_msgTypes[48].OneofWrappers = []any{
+		(*Album_Item_Image)(nil),
+		(*Album_Item_Video)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3272,7 +3472,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -383,7 +383,7 @@ type Op struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	On    Kind                   `protobuf:"varint,1,opt,name=on,proto3,enum=kith.v1.Kind" json:"on,omitempty"`
 	// The field of the request that names the entity: a uint64 for a CONVERSATION, and a string
-	// with the subject of the token for a USER. Default: the caller, and for a NAME the tenant itself.
+	// with the subject of the token for a USER, or its number if the method is internal. Default: the caller, and for a NAME the tenant itself.
 	To string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	// The method creates its entity. The number of the entity is computed from (tenant, user,
 	// device, request id), so that a retry does not create a second one, and from the store's

@@ -39,7 +39,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		user.Forgotten(tx, to)
 	}
 	account.Places += uint32(len(places))
-	if next == nil && len(places) > 0 {
+	if next == nil && (len(places) > 0 || user.HasFiles(tx)) { // A hook deletes some files with each page.
 		next = []byte(afterAll)
 	}
 	if next != nil {

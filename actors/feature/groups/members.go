@@ -149,6 +149,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	case banned(tx, req.UserId):
 		return &pb.RemoveResponse{}, nil // Nothing changes.
 	}
+	conversation.Expel(tx, req.UserId)
 	bans.Put(tx, banKey(tx, req.UserId), &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli()})
 	return &pb.RemoveResponse{}, nil
 }

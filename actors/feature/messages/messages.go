@@ -42,10 +42,11 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireSender(tx); err != nil {
 		return nil, err
 	}
-	if err := conversation.ValidateContent(tx, req.Content); err != nil {
+	content, err := conversation.Accept(tx, req.Content)
+	if err != nil {
 		return nil, err
 	}
-	message := &pb.MessageSent{Content: req.Content, System: tx.Caller().IsTenant()}
+	message := &pb.MessageSent{Content: content, System: tx.Caller().IsTenant()}
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
@@ -89,14 +90,15 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if err := within(tx, message, editWindow.Of(tx), "edited"); err != nil {
 		return nil, err
 	}
-	if err := conversation.ValidateContent(tx, req.Content); err != nil {
+	content, err := conversation.Accept(tx, req.Content)
+	if err != nil {
 		return nil, err
 	}
-	if proto.Equal(sent.Content, req.Content) {
+	if proto.Equal(sent.Content, content) {
 		return &pb.EditResponse{}, nil // Nothing changes, so there is no event.
 	}
 	sent = &pb.MessageSent{
-		Content: req.Content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
+		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength,
 	}
 	tx.Rewrite(req.Seq, sent)

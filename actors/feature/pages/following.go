@@ -206,6 +206,7 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 		return nil, err
 	}
 	if exclude(tx, req.UserId) {
+		conversation.Expel(tx, req.UserId)
 		door := doors.Edit(tx, doorKey(tx, req.UserId))
 		door.Refused = true
 		putDoor(tx, req.UserId, door)
@@ -228,7 +229,9 @@ func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) 
 	row := shuts.Edit(tx)
 	row.Count++
 	shuts.Put(tx, row)
-	exclude(tx, req.UserId)
+	if exclude(tx, req.UserId) {
+		conversation.Expel(tx, req.UserId)
+	}
 	if door := doors.Edit(tx, doorKey(tx, req.UserId)); door.Asked {
 		door.Asked, door.Quiet = req.UserId != tx.Caller().User, true
 		putDoor(tx, req.UserId, door)

@@ -23,7 +23,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 		return nil, err
 	}
 	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
-	if err := validate(tx, row); err != nil {
+	if err := accept(tx, row); err != nil {
 		return nil, err
 	}
 	n := 0
@@ -40,7 +40,8 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	return &pb.ScheduleResponse{Id: head.Id}, nil
 }
 
-func validate(tx *entity.Tx, row *pb.ScheduledMessage) error {
+// accept checks a message, and completes its content.
+func accept(tx *entity.Tx, row *pb.ScheduledMessage) (err error) {
 	most := scheduleMax.Of(tx)
 	switch wait := time.UnixMilli(row.At).Sub(tx.Now()); {
 	case wait <= 0:
@@ -48,12 +49,16 @@ func validate(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	case wait > most:
 		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %d days ahead", most/(24*time.Hour))
 	}
-	return conversation.ValidateContent(tx, row.Content)
+	row.Content, err = conversation.Accept(tx, row.Content)
+	return err
 }
 
 // put stores a message, sets its timer and informs the author's devices.
 func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: id}
+	old, _ := waiting.Get(tx, key)
+	conversation.Reserve(tx, conversation.Files(row.Content), false)
+	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -79,7 +84,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		// In the next millisecond, through the same timer as all others.
 		row.At = tx.Now().UnixMilli() + 1
 	}
-	if err := validate(tx, row); err != nil {
+	if err := accept(tx, row); err != nil {
 		return nil, err
 	}
 	put(tx, me, req.Id, row)
@@ -97,10 +102,12 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 		return nil, err
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
-	if !waiting.Has(tx, key) {
+	row, ok := waiting.Get(tx, key)
+	if !ok {
 		return nil, noScheduled(req.Id)
 	}
 	waiting.Delete(tx, key)
+	conversation.Reserve(tx, conversation.Files(row.Content), true)
 	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	return &pb.CancelScheduledResponse{}, nil
@@ -128,6 +135,11 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 // timers then find nothing.
 func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && waitingHead.Has(tx) {
+		var files []string
+		for _, row := range waiting.Scan(tx, nil) {
+			files = append(files, conversation.Files(row.Content)...)
+		}
+		conversation.Reserve(tx, files, true)
 		waiting.DeleteAll(tx, nil)
 	}
 	return nil
@@ -147,13 +159,13 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
-	if user.Standing(tx, tx.Caller().User).GetSuspended() {
-		return &pb.SendScheduledResponse{}, nil
+	if !user.Standing(tx, tx.Caller().User).GetSuspended() {
+		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
+		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
+			send.Reply = row.Reply
+		}
+		tx.Continue(send)
 	}
-	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
-	if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
-		send.Reply = row.Reply
-	}
-	tx.Continue(send)
+	conversation.Reserve(tx, conversation.Files(row.Content), true) // After the message, which then carries its files.
 	return &pb.SendScheduledResponse{}, nil
 }

@@ -220,6 +220,23 @@ export interface Methods {
    * cannot notice that.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
+  /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
+  'Files.Begin': [BeginFileRequest, BeginFileResponse];
+  /** List returns the caller's own files, the latest first, and how much space they have. */
+  'Files.List': [ListFilesRequest, ListFilesResponse];
+  /** Delete deletes a file of the caller, or ends its upload. Messages that carry it stay, without it. */
+  'Files.Delete': [DeleteFileRequest, DeleteFileResponse];
+  /**
+   * Link returns an address at which a file can be fetched without a token, for players and for
+   * downloads. It works for an hour at most, while the caller's token is valid and they may fetch the file.
+   */
+  'Files.Link': [LinkFileRequest, LinkFileResponse];
+  /** Shared returns the messages of a conversation that carry files, the latest first. */
+  'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
+  /** Open opens a picture that each recipient can see only once. This device can then fetch it for a minute. */
+  'Files.Open': [OpenOnceRequest, OpenOnceResponse];
+  /** Openable says whether the caller can still open such a picture. */
+  'Files.Openable': [OpenableRequest, OpenableResponse];
   /**
    * Rules returns how somebody can become a friend of a person: of the caller, or of somebody
    * else, before they are asked.
@@ -539,6 +556,9 @@ export type Query =
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
+  | 'Files.List'
+  | 'Files.Shared'
+  | 'Files.Openable'
   | 'Friends.Rules'
   | 'Friends.List'
   | 'Friends.Requests'
@@ -609,6 +629,8 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
+  FileHeld: FileHeld;
+  ObjectDiscarded: ObjectDiscarded;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
   FriendTagged: FriendTagged;
@@ -1580,7 +1602,7 @@ export interface HistoryResponse {
  * support is passed on unchanged.
  */
 export interface Content {
-  // At most one of the next 10.
+  // At most one of the next 11.
   text?: Text;
   image?: Image;
   voice?: Voice;
@@ -1591,6 +1613,7 @@ export interface Content {
   location?: Location;
   contact?: Contact;
   custom?: Custom;
+  album?: Album;
 }
 
 export interface Text {
@@ -1611,8 +1634,12 @@ export interface TextEntity {
   value?: string;
 }
 
+/**
+ * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
+ * rest, and the size and the blur of a picture.
+ */
 export interface Media {
-  /** Reference to the file. The app defines its format; the server only stores it. */
+  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
   ref?: string;
   mime?: string;
   bytes?: number;
@@ -1623,11 +1650,16 @@ export interface Image {
   width?: number;
   height?: number;
   caption?: string;
+  /** A ThumbHash, to show until the picture has loaded. */
+  blur?: string;
+  /** Each recipient can see it once: see Files.Open. It cannot be forwarded or edited. */
+  once?: boolean;
 }
 
 export interface Voice {
   media?: Media;
   duration_ms?: number;
+  /** Up to 256 loudnesses from 0 to 255. */
   waveform?: string;
 }
 
@@ -1636,6 +1668,20 @@ export interface Video {
   width?: number;
   height?: number;
   duration_ms?: number;
+  caption?: string;
+  /** Without a caption. */
+  poster?: Image;
+}
+
+export interface AlbumItem {
+  // At most one of the next 2.
+  image?: Image;
+  video?: Video;
+}
+
+/** An Album has two to ten pictures and films. */
+export interface Album {
+  items?: AlbumItem[];
   caption?: string;
 }
 
@@ -2320,6 +2366,139 @@ export interface ClearDirectResponse {
 export interface DirectOpened {
   user_ids?: string[];
 }
+
+export interface BeginFileRequest {
+  request_id?: string;
+  bytes?: number;
+  /** Only its last part is kept. Others see it only if the file is sent as a document. */
+  name?: string;
+  /**
+   * The media type that the file should have. One that claims to be a picture, a sound or a film, and is
+   * none, is refused at its end.
+   */
+  mime?: string;
+  /** Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document. */
+  original?: boolean;
+}
+
+export interface BeginFileResponse {
+  ref?: string;
+  /** Unix milliseconds. By then it has to be complete and sent. */
+  until?: number;
+}
+
+export interface ListFilesRequest {
+  cursor?: string;
+  limit?: number;
+}
+
+export interface ListFilesResponse {
+  files?: FileItem[];
+  /** For the next page; empty: there is none. */
+  cursor?: string;
+  used_bytes?: number;
+  quota_bytes?: number;
+  max_file_bytes?: number;
+}
+
+export interface FileItem {
+  ref?: string;
+  name?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  state?: OwnFileState;
+  bytes?: number;
+  kind?: FileFactsKind;
+  mime?: string;
+}
+
+export interface DeleteFileRequest {
+  request_id?: string;
+  ref?: string;
+}
+
+export type DeleteFileResponse = Record<string, never>;
+
+/**
+ * A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
+ * For a file of their own, the ref is enough.
+ */
+export interface FilePlace {
+  ref?: string;
+  /** With user_id: a group that both are in, as in People.Get. */
+  conversation_id?: number;
+  seq?: number;
+  user_id?: string;
+}
+
+export interface LinkFileRequest {
+  file?: FilePlace;
+}
+
+export interface LinkFileResponse {
+  /** On this server, with its query. Add "&size=small" or "&size=medium" for a thumbnail. */
+  path?: string;
+}
+
+export interface SharedFilesRequest {
+  conversation_id: number;
+  /** A seq; 0: from the latest on. */
+  before?: number;
+  limit?: number;
+}
+
+export interface SharedFilesResponse {
+  events?: Event[];
+  /** For the next page, also if this one is empty; 0: there is none. */
+  before?: number;
+}
+
+export interface OpenOnceRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export interface OpenOnceResponse {
+  /** How long this device can fetch the picture. */
+  seconds?: number;
+}
+
+export interface OpenableRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface OpenableResponse {
+  yes?: boolean;
+}
+
+/**
+ * FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
+ * has accepted it.
+ */
+export interface FileHeld {
+  ref?: string;
+}
+
+/** ObjectDiscarded says that no file needs these bytes any more. Only the server itself gets it. */
+export interface ObjectDiscarded {
+  object?: string;
+}
+
+export type FileFactsKind =
+  | 'DOCUMENT'
+  | 'PICTURE'
+  | 'SOUND'
+  | 'FILM';
+
+export type OwnFileState =
+  | 'UPLOADING'
+  | 'READY'
+  /** The scanner has not answered yet. */
+  | 'HELD'
+  /** By the scanner. Its bytes are gone. */
+  | 'REFUSED';
 
 export interface FriendRulesRequest {
   user_id: string;
@@ -3453,7 +3632,7 @@ export interface ChangeProfileRequest {
   first_name?: string;
   last_name?: string;
   bio?: string;
-  /** Reference to the picture. The app defines its format; the server only stores it. */
+  /** The ref of a picture that the caller has uploaded, or any text that does not begin with "kith-". */
   avatar?: string;
   /**
    * In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the

@@ -1,0 +1,200 @@
+package conversation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// FilePrefix begins the refs of files that were uploaded to this server.
+	FilePrefix = "kith-"
+	// maxAlbum bounds the items of an album. 10, as in Telegram.
+	maxAlbum = 10
+	// maxWaveform bounds the loudnesses of a voice message: more than a screen has room for.
+	maxWaveform = 256
+	// maxFileNameBytes bounds the name of a file, as most file systems do.
+	maxFileNameBytes = 255
+)
+
+// IsFile reports whether a ref names a file on this server. Other refs belong to the app.
+func IsFile(ref string) bool { return strings.HasPrefix(ref, FilePrefix) }
+
+// Accept is ValidateContent for what a client sends. Its files must be the caller's own, and what is said
+// about them is replaced by what the server knows. A content without files asks nobody.
+func Accept(tx *entity.Tx, c *pb.Content) (*pb.Content, error) {
+	if err := ValidateContent(tx, c); err != nil {
+		return nil, err
+	}
+	refs := Files(c)
+	switch {
+	case len(refs) == 0 || tx.Told(): // It was accepted when it was scheduled.
+		return c, nil
+	case tx.Caller().IsTenant():
+		return nil, entity.Errorf(entity.Denied, "files belong to people: name one in the header Kith-User")
+	}
+	known, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
+	if err != nil {
+		return nil, err
+	}
+	c = c.CloneVT()
+	for _, s := range slots(c) {
+		if i := slices.Index(refs, s.media.GetRef()); i >= 0 {
+			if err := s.fill(known.Files[i]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, ValidateContent(tx, c)
+}
+
+// Files returns the refs of the files on this server that a content carries, each once.
+func Files(c *pb.Content) (refs []string) {
+	for _, s := range slots(c) {
+		if ref := s.media.GetRef(); IsFile(ref) && !slices.Contains(refs, ref) {
+			refs = append(refs, ref)
+		}
+	}
+	return refs
+}
+
+// Reserve keeps the files of a message that is not sent yet, or lets them go.
+func Reserve(tx *entity.Tx, refs []string, ended bool) {
+	if len(refs) > 0 {
+		tx.Continue(&pb.ReserveFilesRequest{Refs: refs, Ended: ended})
+	}
+}
+
+// A slot is a place for a file in a content.
+type slot struct {
+	media *pb.Media
+	in    entity.Message
+}
+
+func slots(c *pb.Content) []slot {
+	switch t := c.GetType().(type) {
+	case *pb.Content_Image:
+		return visual(t.Image, nil)
+	case *pb.Content_Video:
+		return visual(nil, t.Video)
+	case *pb.Content_Voice:
+		return []slot{{t.Voice.GetMedia(), t.Voice}}
+	case *pb.Content_File:
+		return []slot{{t.File.GetMedia(), t.File}}
+	case *pb.Content_Sticker:
+		return []slot{{t.Sticker.GetMedia(), t.Sticker}}
+	case *pb.Content_Link:
+		return []slot{{t.Link.GetMedia(), t.Link}}
+	case *pb.Content_Album:
+		var all []slot
+		for _, item := range t.Album.GetItems() {
+			all = append(all, visual(item.GetImage(), item.GetVideo())...)
+		}
+		return all
+	}
+	return nil
+}
+
+// visual returns the slots of a picture or of a film.
+func visual(image *pb.Image, video *pb.Video) []slot {
+	if video == nil {
+		return []slot{{image.GetMedia(), image}}
+	}
+	return []slot{{video.GetPoster().GetMedia(), video.Poster}, {video.Media, video}}
+}
+
+// fill writes what is known about a file into its slot, unless it is of the wrong kind.
+func (s slot) fill(f *pb.OwnFile) error {
+	facts := f.Facts
+	s.media.Mime, s.media.Bytes = facts.Mime, facts.Bytes
+	switch in := s.in.(type) {
+	case *pb.File:
+		in.Name = FileName(cmp.Or(in.Name, f.Name))
+		return nil
+	case *pb.Voice: // Browsers record sound in the formats of films.
+		return requireKind(facts.Kind == pb.FileFacts_SOUND || facts.Kind == pb.FileFacts_FILM, "sound")
+	case *pb.Video:
+		if in.Width == 0 || in.Height == 0 {
+			in.Width, in.Height = in.Poster.GetWidth(), in.Poster.GetHeight()
+		}
+		return requireKind(facts.Kind == pb.FileFacts_FILM, "film")
+	case *pb.Image:
+		if in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur; in.Once {
+			in.Blur = nil
+		}
+	}
+	return requireKind(facts.Kind == pb.FileFacts_PICTURE, "picture")
+}
+
+func requireKind(is bool, noun string) error {
+	if !is {
+		return entity.Errorf(entity.Invalid, "this file is not a %s; send it as a document", noun)
+	}
+	return nil
+}
+
+// FileName returns a name that is safe to save a file under: without folders, and without the invisible
+// characters that make "photo\u202egpj.exe" look like a picture. A long one loses its beginning.
+func FileName(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+			return -1
+		}
+		return r
+	}, name[strings.LastIndexAny(name, `/\`)+1:])
+	name = strings.ToValidUTF8(name[max(0, len(name)-maxFileNameBytes):], "")
+	return cmp.Or(strings.Trim(name, ". "), "file")
+}
+
+func validateImage(p *entity.Policy, image *pb.Image) error {
+	if image.GetOnce() && !IsFile(image.Media.GetRef()) {
+		return entity.Errorf(entity.Invalid, "only a picture that was uploaded to this server can open once")
+	}
+	return firstError(media(image.GetMedia()), caption(p, image.GetCaption()))
+}
+
+// validatePart checks a picture that is a part of something else.
+func validatePart(image *pb.Image) error {
+	if image.Once || image.Caption != "" {
+		return entity.Errorf(entity.Invalid, "a poster or a picture of an album has no caption, and cannot open once")
+	}
+	return media(image.Media)
+}
+
+func validateVideo(p *entity.Policy, video *pb.Video) error {
+	if video.GetPoster() != nil {
+		if err := validatePart(video.Poster); err != nil {
+			return err
+		}
+	}
+	return firstError(media(video.GetMedia()), caption(p, video.GetCaption()))
+}
+
+func validateVoice(voice *pb.Voice) error {
+	if len(voice.GetWaveform()) > maxWaveform {
+		return entity.Errorf(entity.TooLarge, "a waveform has at most %d values", maxWaveform)
+	}
+	return media(voice.GetMedia())
+}
+
+func validateAlbum(p *entity.Policy, album *pb.Album) error {
+	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
+		return entity.Errorf(entity.Invalid, "an album has 2 to %d pictures or films", maxAlbum)
+	}
+	for _, item := range album.Items {
+		err := validateVideo(p, item.GetVideo())
+		if image := item.GetImage(); image != nil {
+			err = validatePart(image)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return caption(p, album.Caption)
+}
+
+func media(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }

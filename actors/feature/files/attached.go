@@ -1,0 +1,181 @@
+package files
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// sharedPage is the usual number of messages in a page of Shared: a screen of thumbnails.
+	sharedPage = 50
+	// lookedAtOnce is the number of messages with files that one Step or query looks at.
+	lookedAtOnce = 500
+	// revokedAtOnce is the number of them that one Step revokes. Each takes about ten rows, and twenty tells at most.
+	revokedAtOnce = 20
+)
+
+var (
+	attached = entity.TableBy[pb.AttachedKey]()
+	senders  = entity.TableBy[pb.FileSenderKey]()
+)
+
+func sent(tx *entity.Tx, message *pb.MessageSent) error {
+	refs := conversation.Files(message.Content)
+	if len(refs) == 0 {
+		return nil
+	}
+	seq, row := tx.Head().Message, &pb.Attached{Refs: refs}
+	if message.Content.GetImage().GetOnce() {
+		if err := beginOnce(tx, seq, row); err != nil {
+			return err
+		}
+	}
+	attach(tx, seq, row)
+	return nil
+}
+
+func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+	message, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
+	if message.GetContent().GetImage().GetOnce() {
+		return entity.Errorf(entity.Invalid, "only a new message can have a picture that opens once")
+	}
+	key := pb.AttachedKey{Seq: change.Seq}
+	old, _ := attached.Get(tx, key)
+	switch refs := conversation.Files(message.GetContent()); {
+	case slices.Equal(refs, old.GetRefs()):
+	case len(refs) == 0:
+		detach(tx, change.Seq, old)
+	default:
+		attach(tx, change.Seq, &pb.Attached{Refs: refs}) // First, so that a file that stays is never unused.
+		tellOwners(tx, old.GetRefs(), true)
+	}
+	return nil
+}
+
+func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
+	attached.Put(tx, pb.AttachedKey{Seq: seq}, row)
+	tellOwners(tx, row.Refs, false)
+	if me := (pb.FileSenderKey{User: tx.Caller().Number}); ownedBy(tx, row, me.User) && !senders.Has(tx, me) {
+		senders.Put(tx, me, &pb.FileSender{})
+	}
+}
+
+func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
+	attached.Delete(tx, pb.AttachedKey{Seq: seq})
+	if !row.Closed {
+		tellOwners(tx, row.Refs, true)
+	}
+	if row.Until != 0 {
+		endOnce(tx, seq)
+	}
+}
+
+// tellOwners tells the owners of files that a use has begun or ended.
+func tellOwners(tx *entity.Tx, refs []string, ended bool) {
+	for _, ref := range refs {
+		if owner, id := parseRef(tx, ref); owner != 0 {
+			tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: owner}, &pb.UseFileRequest{Id: id, Ended: ended})
+		}
+	}
+}
+
+func ownedBy(v entity.Viewer, row *pb.Attached, user uint64) bool {
+	return slices.ContainsFunc(row.Refs, func(ref string) bool {
+		owner, _ := parseRef(v, ref)
+		return owner == user
+	})
+}
+
+func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesResponse, error) {
+	n := min(len(req.Refs), filesAtOnce)
+	tellOwners(tx, req.Refs[:n], req.Ended)
+	conversation.Reserve(tx, req.Refs[n:], req.Ended)
+	return &pb.ReserveFilesResponse{}, nil
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	if row, ok := attached.Get(tx, pb.AttachedKey{Seq: gone.Seq}); ok {
+		detach(tx, gone.Seq, row)
+	}
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	from := conversation.FirstDeleted(tx, gone)
+	for key := range attached.ScanRange(tx, pb.AttachedKey{Seq: from}, pb.AttachedKey{Seq: gone.Through + 1}) {
+		tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: gone.Through})
+		break
+	}
+	return nil
+}
+
+func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageResponse, error) {
+	left := filesAtOnce
+	for key, row := range attached.ScanRange(tx, pb.AttachedKey{Seq: req.From}, pb.AttachedKey{Seq: req.Through + 1}) {
+		if left--; left < 0 {
+			tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: req.Through})
+			break
+		}
+		detach(tx, key.Seq, row)
+	}
+	return &pb.DetachPageResponse{}, nil
+}
+
+// forgotten looks for the messages with files of an erased person. They go also where other messages stay,
+// because they have the blur and the name of a file, and a ref that leads to its owner.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	if key := (pb.FileSenderKey{User: req.User}); senders.Has(tx, key) {
+		senders.Delete(tx, key)
+		tx.Continue(&pb.ForgetFilesPageRequest{User: req.User})
+	}
+	return nil
+}
+
+func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesPageResponse, error) {
+	var theirs []uint64
+	looked := 0
+	for key, row := range attached.ScanAfter(tx, nil, pb.AttachedKey{Seq: req.After}) {
+		if ownedBy(tx, row, req.User) {
+			theirs = append(theirs, key.Seq)
+		}
+		if looked++; looked == lookedAtOnce || len(theirs) == revokedAtOnce {
+			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User, After: key.Seq})
+			break
+		}
+	}
+	for _, seq := range theirs {
+		conversation.TakeBack(tx, seq)
+	}
+	return &pb.ForgetFilesPageResponse{}, nil
+}
+
+func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse, error) {
+	if _, err := requireFetcher(v); err != nil {
+		return nil, err
+	}
+	resp, reach := &pb.SharedFilesResponse{}, v.Reach(v.Caller())
+	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
+	looked, bytes := 0, 0
+	for _, in := range slices.Backward(reach.Intervals) { // What lies between them must not even show in `before`.
+		before := min(cmp.Or(req.Before, math.MaxUint64), cmp.Or(in.Through, v.Head().Seq)+1)
+		for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: before}) {
+			if key.Seq < in.From {
+				break
+			}
+			if looked++; looked > lookedAtOnce || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
+				resp.Before = key.Seq + 1
+				return resp, nil
+			}
+			if _, message, err := conversation.MessageWithin(v, key.Seq, reach); err == nil && message.Content != nil && row.Until == 0 {
+				event := v.Visible(v.Event(key.Seq), reach).Wire()
+				resp.Events, bytes = append(resp.Events, event), bytes+entity.Weight(event)
+			}
+		}
+	}
+	return resp, nil
+}

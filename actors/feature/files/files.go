@@ -1,0 +1,140 @@
+// Package files decides who may upload and fetch which file, and when it is deleted. It never sees the
+// bytes: gateway/files moves them.
+//
+// Three entities know a file:
+//
+//	its owner        has its row, their quota, and counts the messages that carry it (own.go)
+//	a conversation   has the messages, and decides who may fetch what they carry (attached.go)
+//	a shelf          counts the files with equal content, and discards their object with the last (shelves.go)
+package files
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/binary"
+	"encoding/hex"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature is files. gateway/files runs its followers.
+var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
+	entity.Command(begin),
+	entity.Query(upload),
+	entity.Command(progress),
+	entity.Command(finish),
+	entity.Query(unscanned),
+	entity.Command(judge),
+	entity.FollowedBy(entity.Follower{Name: "scans", Events: []proto.Message{&pb.FileHeld{}}}),
+
+	entity.Query(list),
+	entity.Command(deleteOwn),
+	entity.Query(describe),
+	entity.Command(use),
+	entity.Command(due),
+	entity.OnChange(fileLife, pb.Kind_USER, lifeChanged),
+	entity.Command(review),
+	entity.Before(portray),
+	entity.Before(erasing),
+	entity.Verify(pb.Kind_USER, checkOwn),
+
+	entity.After(sent),
+	entity.After(edited),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.Command(detachPage),
+	entity.Command(reserve),
+	entity.Before(forgotten),
+	entity.Command(forgetPage),
+	entity.Query(shared),
+	entity.Command(open),
+	entity.Query(openable),
+	entity.Command(closeOnce),
+
+	entity.Query(locate),
+	entity.Query(carries),
+	entity.Query(find),
+
+	entity.Command(shelve),
+	entity.Command(unshelve),
+	entity.Query(shelved),
+	entity.Query(discarded),
+	entity.Verify(pb.Kind_NAME, checkShelf),
+	entity.FollowedBy(entity.Follower{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
+}}
+
+const (
+	mib = 1 << 20
+	gib = 1 << 30
+	day = 24 * time.Hour
+)
+
+var (
+	maxFileBytes = entity.NewCount("max_file_bytes", 200*mib, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 4 * gib,
+		In:    map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
+		About: "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
+	quotaBytes = entity.NewCount("file_quota_bytes", 10*gib, entity.Setting[int]{Unit: "bytes", Least: mib, Most: 1 << 50,
+		In:    map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
+		About: "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
+	tenantBytes = entity.NewCount("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 1 << 60,
+		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them."})
+	maxUploads = entity.NewCount("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Least: 1, Most: 1000,
+		About: "bounds the uploads of one person that are not complete. 50: five albums."})
+	uploadLife = entity.NewSpan("upload_life", day, entity.Setting[time.Duration]{Least: time.Hour, Most: 7 * day,
+		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
+	fileLife = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: day, Most: entity.Unlimited,
+		In:    map[string]time.Duration{"easemob": 7 * day},
+		About: "is how long a file is kept at most, although messages carry it. Pictures of profiles stay. easemob: 7 d, as in Easemob."})
+	onceLife = entity.NewSpan("once_life", 14*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
+
+	// Scanned holds each file back until the tenant's scanner has accepted it.
+	Scanned = entity.NewSwitch("scanned", false, entity.Setting[bool]{Told: true,
+		About: "says that the tenant has a scanner for files."})
+)
+
+// A ref is the number of a file's owner and its id, encrypted with the secret of the store. So it leads
+// to the owner without a row, and does not tell readers who has made an unsigned post.
+
+func refOf(v entity.Viewer, owner, id uint64) string {
+	block := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, owner), id)
+	refCipher(v).Encrypt(block, block)
+	return conversation.FilePrefix + hex.EncodeToString(block)
+}
+
+// parseRef is the reverse of refOf. If the text is no ref, owner is 0.
+func parseRef(v entity.Viewer, ref string) (owner, id uint64) {
+	digits, ours := strings.CutPrefix(ref, conversation.FilePrefix)
+	block, err := hex.DecodeString(digits)
+	if !ours || err != nil || len(block) != aes.BlockSize || digits != strings.ToLower(digits) {
+		return 0, 0
+	}
+	refCipher(v).Decrypt(block, block)
+	if owner = binary.BigEndian.Uint64(block); owner >= 1<<entity.NumberBits {
+		return 0, 0
+	}
+	return owner, binary.BigEndian.Uint64(block[8:])
+}
+
+func refCipher(v entity.Viewer) cipher.Block {
+	c, err := aes.NewCipher(v.Seal("file refs"))
+	if err != nil {
+		panic(err) // Not possible: a seal has the length of a key.
+	}
+	return c
+}
+
+// objectOf returns the name of the object to which a file is uploaded. It does not lead back to the owner,
+// because the files of others may use it longer.
+func objectOf(v entity.Viewer, ref string) string {
+	return hex.EncodeToString(v.Seal("file objects", ref)[:aes.BlockSize])
+}
+
+// noFile is the answer for a file that does not exist, and for one that the caller may not know of.
+func noFile() error { return entity.Errorf(entity.NotFound, "there is no such file") }

@@ -1,0 +1,107 @@
+package files
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// locate runs on the caller, for every fetch, and every second while it lasts. Nothing is cached.
+func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, error) {
+	owner, id := parseRef(v, req.File.GetRef())
+	if owner == 0 {
+		return nil, noFile()
+	}
+	name, err := seenAt(v, req.File, owner)
+	if err != nil {
+		return nil, err
+	}
+	found, err := entity.Ask[*pb.LocateFileResponse](v, &pb.FindFileRequest{Owner: owner, Id: id})
+	if err != nil {
+		return nil, err
+	}
+	return &pb.LocateFileResponse{Object: found.Object, Facts: found.Facts, Name: cmp.Or(name, found.Name)}, nil
+}
+
+// seenAt returns an error unless the caller may see a file at a place. name is what it is called there.
+func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err error) {
+	switch {
+	case at.UserId != "":
+		card := user.Cards(v, []user.Wanted{{UserID: at.UserId, Via: at.ConversationId}})[0]
+		if card.Err != nil {
+			return "", card.Err
+		}
+		if card.Reply.Avatar != at.Ref || entity.UserNumber(v.Self().Tenant, at.UserId) != owner {
+			return "", noFile()
+		}
+	case at.ConversationId != 0:
+		carried, err := entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
+		return carried.GetName(), err
+	case owner != v.Self().ID:
+		return "", noFile()
+	}
+	return "", nil
+}
+
+func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
+	me, err := requireFetcher(v)
+	if err != nil {
+		return nil, err
+	}
+	_, message, err := conversation.Message(v, req.Seq)
+	switch {
+	case err != nil:
+		return nil, err
+	case message.Revoked:
+		return nil, conversation.Revoked(req.Seq)
+	case !slices.Contains(conversation.Files(message.Content), req.Ref):
+		return nil, noFile()
+	case message.Content.GetImage().GetOnce():
+		if err := requireOpen(v, req.Seq, me); err != nil {
+			return nil, err
+		}
+	}
+	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName()}, nil
+}
+
+// requireFetcher is RequireReader without those who were removed. They keep the words that their devices
+// have got anyway, but not the chance to fetch all that they have never opened.
+func requireFetcher(v entity.Viewer) (*pb.Member, error) {
+	me, err := conversation.RequireReader(v)
+	if me.GetExpelled() {
+		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you cannot fetch its files")
+	}
+	return me, err
+}
+
+// find runs on the owner. Others have been checked by whoever asks.
+func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, error) {
+	f, ok := user.Files.Get(v, pb.OwnFileKey{Id: req.Id})
+	mine := v.Caller().Number == req.Owner
+	switch {
+	case !ok || user.IsErased(v):
+		return nil, entity.Errorf(entity.Expired, "this file was deleted")
+	case f.State == pb.OwnFile_UPLOADING:
+		return nil, entity.Errorf(entity.Conflict, "the upload of this file is not complete")
+	case f.State == pb.OwnFile_REFUSED:
+		return nil, errRefused()
+	case held(v, f) && !mine:
+		return nil, entity.Errorf(entity.Conflict, "this file is being checked; try again in a moment")
+	}
+	shelf, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: shelfName(f.Content), Content: f.Content})
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.LocateFileResponse{Object: shelf.Object, Facts: f.Facts}
+	if resp.Object == "" { // The tell is on its way there.
+		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
+	}
+	if mine {
+		resp.Name = f.Name
+	}
+	return resp, nil
+}

@@ -1,0 +1,309 @@
+package files
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// leastWeight is what even the smallest file takes of a quota, so that their number is limited, too.
+	leastWeight = 16 << 10
+	// closeWait is the time between the moment when a file cannot be sent any more, and its deletion. A
+	// message that was accepted just before is counted by a tell, which takes milliseconds.
+	closeWait = 10 * time.Second
+	// filesAtOnce is the number of files, or of messages with up to twenty, that one Step changes.
+	filesAtOnce = 40
+)
+
+var spaces = entity.OneRow[pb.FileSpace]()
+
+// own returns a file of the user of this entity.
+func own(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
+	owner, id := parseRef(v, ref)
+	if owner == v.Self().ID {
+		if f, ok := user.Files.Get(v, pb.OwnFileKey{Id: id}); ok {
+			return id, f, nil
+		}
+	}
+	return 0, nil, noFile()
+}
+
+// put stores a file, and updates the space and the file's timer.
+func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
+	key := pb.OwnFileKey{Id: id}
+	switch end := endOf(tx, id, f); {
+	case end == f.Due:
+	case end == 0:
+		tx.CancelTold(key.AppendTo(nil), &pb.FileDueRequest{})
+		f.Due = 0
+	default:
+		tx.TellAt(key.AppendTo(nil), time.UnixMilli(end), &pb.FileDueRequest{Id: id})
+		f.Due = end
+	}
+	old, _ := user.Files.Get(tx, key)
+	count(tx, old, f)
+	user.Files.Put(tx, key, f)
+}
+
+// endOf returns when something has to happen to a file, in Unix milliseconds; 0: never.
+func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
+	switch life := fileLife.Of(tx); {
+	case f.Closing:
+		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
+	case f.Uses == 0:
+		return tx.CaughtUp(f.At).Add(uploadLife.Of(tx)).UnixMilli()
+	case life == entity.Unlimited || avatar(tx) == refOf(tx, tx.Self().ID, id):
+		return 0
+	default:
+		return tx.CaughtUp(f.At).Add(life).UnixMilli()
+	}
+}
+
+// count updates the space for a change of a file. nil: it does not exist.
+func count(tx *entity.Tx, old, f *pb.OwnFile) {
+	if weight(old) == weight(f) && uploading(old) == uploading(f) {
+		return
+	}
+	space := spaces.Edit(tx)
+	space.Bytes += weight(f) - weight(old)
+	space.Uploads += uploading(f) - uploading(old)
+	spaces.Put(tx, space)
+}
+
+func weight(f *pb.OwnFile) uint64 {
+	switch {
+	case f == nil:
+		return 0
+	case f.State == pb.OwnFile_UPLOADING:
+		return max(leastWeight, f.Length)
+	default:
+		return max(leastWeight, objectBytes(f.Facts))
+	}
+}
+
+func uploading(f *pb.OwnFile) uint32 {
+	if f != nil && f.State == pb.OwnFile_UPLOADING {
+		return 1
+	}
+	return 0
+}
+
+func objectBytes(f *pb.FileFacts) uint64 {
+	return f.GetBytes() + f.GetMediumBytes() + f.GetSmallBytes()
+}
+
+// drop deletes a file.
+func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
+	key := pb.OwnFileKey{Id: id}
+	discard(tx, id, f)
+	count(tx, f, nil)
+	user.Files.Delete(tx, key)
+	tx.CancelTold(key.AppendTo(nil), &pb.FileDueRequest{})
+}
+
+// discard gives up the bytes of a file. An upload may have an object, too: the server may have stopped
+// just before it could say so.
+func discard(tx *entity.Tx, id uint64, f *pb.OwnFile) {
+	switch f.State {
+	case pb.OwnFile_UPLOADING:
+		object := objectOf(tx, refOf(tx, tx.Self().ID, id))
+		tx.Tell(shelfOf(tx, object), &pb.UnshelveRequest{Object: object})
+	case pb.OwnFile_READY, pb.OwnFile_HELD:
+		tx.Tell(shelfOf(tx, f.Content), &pb.UnshelveRequest{Content: f.Content})
+	}
+}
+
+func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	space, _ := spaces.Get(v)
+	resp := &pb.ListFilesResponse{UsedBytes: space.GetBytes(), QuotaBytes: uint64(quotaBytes.Of(v)), MaxFileBytes: uint64(maxFileBytes.Of(v))}
+	resp.Files, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.FileItem) bool) {
+		for key, f := range user.Files.ScanBefore(v, pb.OwnFileKey{Id: cmp.Or(before, math.MaxUint64)}) {
+			if !yield(key.Id, itemOf(refOf(v, v.Self().ID, key.Id), f)) {
+				return
+			}
+		}
+	}, limit, func(id uint64) uint64 { return id })
+	return resp, nil
+}
+
+func itemOf(ref string, f *pb.OwnFile) *pb.FileItem {
+	return &pb.FileItem{
+		Ref: ref, Name: f.Name, At: f.At, State: f.State, Bytes: cmp.Or(f.Facts.GetBytes(), f.Length), Kind: f.Facts.GetKind(), Mime: f.Facts.GetMime(),
+	}
+}
+
+func deleteOwn(tx *entity.Tx, req *pb.DeleteFileRequest) (*pb.DeleteFileResponse, error) {
+	id, f, err := own(tx, req.Ref)
+	switch {
+	case err != nil:
+		return nil, err
+	case avatar(tx) == req.Ref:
+		return nil, entity.Errorf(entity.Conflict, "this is the picture of your profile; choose another one first")
+	}
+	drop(tx, id, f)
+	return &pb.DeleteFileResponse{}, nil
+}
+
+func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesResponse, error) {
+	resp := &pb.DescribeFilesResponse{}
+	for _, ref := range req.Refs {
+		_, f, err := usable(v, ref)
+		if err != nil {
+			return nil, err
+		}
+		facts := f.Facts.CloneVT()
+		if held(v, f) {
+			facts.Blur = nil // It would stay in the message if the scanner refuses the picture.
+		}
+		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, Facts: facts})
+	}
+	return resp, nil
+}
+
+// usable returns a file that the user can put into a message or their profile.
+func usable(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
+	switch id, f, err = own(v, ref); {
+	case err != nil || f.Closing:
+		return 0, nil, entity.Errorf(entity.NotFound, "you have no such file; upload it again")
+	case f.State == pb.OwnFile_UPLOADING:
+		return 0, nil, entity.Errorf(entity.Conflict, "the upload of this file is not complete")
+	case f.State == pb.OwnFile_REFUSED:
+		return 0, nil, errRefused()
+	}
+	return id, f, nil
+}
+
+func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
+	countUse(tx, req.Id, req.Ended)
+	return &pb.UseFileResponse{}, nil
+}
+
+// countUse counts a use of a file that begins or ends, unless the file was deleted.
+func countUse(tx *entity.Tx, id uint64, ended bool) {
+	key := pb.OwnFileKey{Id: id}
+	if !user.Files.Has(tx, key) {
+		return
+	}
+	f := user.Files.Edit(tx, key)
+	if ended {
+		f.Uses -= min(1, f.Uses)
+	} else {
+		f.Uses++
+	}
+	if f.Closing = f.Uses == 0; f.Closing {
+		f.Due = 0
+	}
+	put(tx, id, f)
+}
+
+func due(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {
+	key, now := pb.OwnFileKey{Id: req.Id}, tx.Now().UnixMilli()
+	old, ok := user.Files.Get(tx, key)
+	if !ok {
+		return &pb.FileDueResponse{}, nil
+	}
+	f := old.CloneVT()
+	f.At = min(f.At, now) // The clock may have been ahead.
+	switch end := endOf(tx, req.Id, f); {
+	case end == 0 || end > now: // The timer has run early.
+	case f.Uses == 0 && !f.Closing:
+		f.Closing = true
+	default:
+		drop(tx, req.Id, old)
+		return &pb.FileDueResponse{}, nil
+	}
+	f.Due = 0
+	put(tx, req.Id, f)
+	return &pb.FileDueResponse{}, nil
+}
+
+func lifeChanged(tx *entity.Tx) {
+	if user.HasFiles(tx) {
+		tx.Continue(&pb.ReviewFilesRequest{})
+	}
+}
+
+func review(tx *entity.Tx, req *pb.ReviewFilesRequest) (*pb.ReviewFilesResponse, error) {
+	left := filesAtOnce
+	for key, f := range user.Files.ScanAfter(tx, nil, pb.OwnFileKey{Id: req.After}) {
+		if endOf(tx, key.Id, f) != f.Due {
+			put(tx, key.Id, f.CloneVT())
+		}
+		if left--; left == 0 {
+			tx.Continue(&pb.ReviewFilesRequest{After: key.Id})
+			break
+		}
+	}
+	return &pb.ReviewFilesResponse{}, nil
+}
+
+func avatar(v entity.Viewer) string {
+	p, _ := user.Profiles.Get(v)
+	return p.GetAvatar()
+}
+
+// portray counts the picture of the profile as a use. That is counted in the next Step, when the profile
+// has changed, because file_life does not apply to it.
+func portray(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
+	old := avatar(tx)
+	if req.Avatar == nil || *req.Avatar == old {
+		return nil
+	}
+	if conversation.IsFile(*req.Avatar) {
+		id, f, err := usable(tx, *req.Avatar)
+		if err != nil {
+			return err
+		}
+		if f.Facts.Kind != pb.FileFacts_PICTURE {
+			return entity.Errorf(entity.Invalid, "this file is not a picture")
+		}
+		tx.Continue(&pb.UseFileRequest{Id: id})
+	}
+	if id, _, err := own(tx, old); err == nil {
+		tx.Continue(&pb.UseFileRequest{Id: id, Ended: true})
+	}
+	return nil
+}
+
+// erasing deletes the next files of an erased person. The erasure goes on until they have none.
+func erasing(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
+	if !user.IsErased(tx) {
+		return nil
+	}
+	left := filesAtOnce
+	for key, f := range user.Files.Scan(tx, nil) {
+		drop(tx, key.Id, f)
+		if left--; left == 0 {
+			break
+		}
+	}
+	return nil
+}
+
+// checkOwn counts the space again.
+func checkOwn(v *entity.View, report func(sentence string)) {
+	bytes, uploads := uint64(0), uint32(0)
+	for _, f := range user.Files.Scan(v, nil) {
+		bytes, uploads = bytes+weight(f), uploads+uploading(f)
+		if f.Uses == 0 && f.Due == 0 {
+			report("there is a file that nothing uses, and no timer for it")
+		}
+	}
+	if space, _ := spaces.Get(v); space.GetBytes() != bytes || space.GetUploads() != uploads {
+		report(fmt.Sprintf("the files take %d bytes and %d are unfinished, but %d and %d are counted", bytes, uploads, space.GetBytes(), space.GetUploads()))
+	}
+}

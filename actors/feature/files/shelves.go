@@ -1,0 +1,112 @@
+package files
+
+import (
+	"fmt"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A tenant has sixteen shelves. Each has the contents whose keyed hash begins with one digit. There are
+// few, because an entity leaves a row behind, and one for each content would tell which have existed.
+//
+// Every upload stores an object of its own before it is acknowledged, so its duration does not tell whether
+// somebody has that file already. The shelf then keeps the newest of two equal objects: the older one may be
+// damaged, or missing after a restore. A name of an object is never used again, so its deletion meets no upload.
+const shelfDigits = "0123456789abcdef"
+
+var (
+	contents   = entity.TableBy[pb.ShelvedContentKey]()
+	shelfSizes = entity.OneRow[pb.ShelfSize]()
+)
+
+// shelfName returns the name of the shelf for a text of hexadecimal digits. The space keeps it apart from usernames.
+func shelfName(digits string) string { return "shelf " + digits[:1] }
+
+func shelfOf(v entity.Viewer, digits string) entity.Ref {
+	return entity.Name(v.Self().Tenant, shelfName(digits))
+}
+
+func shelve(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
+	key := pb.ShelvedContentKey{Content: req.Content}
+	row := contents.Edit(tx, key)
+	if row.Files > 0 {
+		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
+	}
+	resize(tx, row.Bytes, req.Bytes)
+	contents.Put(tx, key, &pb.ShelvedContent{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
+	return &pb.ShelveResponse{}, nil
+}
+
+func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, error) {
+	key := pb.ShelvedContentKey{Content: req.Content}
+	switch row := contents.Edit(tx, key); {
+	case req.Content == "":
+		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: req.Object})
+	case row.Files > 1:
+		row.Files--
+		contents.Put(tx, key, row)
+	case row.Files == 1:
+		contents.Delete(tx, key)
+		resize(tx, row.Bytes, 0)
+		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
+	}
+	return &pb.UnshelveResponse{}, nil
+}
+
+func resize(tx *entity.Tx, from, to uint64) {
+	size := shelfSizes.Edit(tx)
+	size.Bytes += to - from
+	shelfSizes.Put(tx, size)
+}
+
+func shelved(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error) {
+	if req.Content == "" {
+		size, _ := shelfSizes.Get(v)
+		return &pb.ShelvedResponse{Bytes: size.GetBytes()}, nil
+	}
+	row, _ := contents.Get(v, pb.ShelvedContentKey{Content: req.Content})
+	return &pb.ShelvedResponse{Object: row.GetObject()}, nil
+}
+
+func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {
+	resp := &pb.DiscardedResponse{}
+	if e := v.Event(req.Seq); e != nil {
+		event, _ := e.Body.(*pb.ObjectDiscarded)
+		resp.Object = event.GetObject()
+	}
+	return resp, nil
+}
+
+// requireShelfRoom returns an error if the tenant has no room for more bytes. Unfinished uploads are not counted.
+func requireShelfRoom(v entity.Viewer, bytes uint64) error {
+	most := uint64(tenantBytes.Of(v))
+	if most == 0 {
+		return nil
+	}
+	var each []*pb.ShelvedRequest
+	for i := range shelfDigits {
+		each = append(each, &pb.ShelvedRequest{Shelf: shelfName(shelfDigits[i:])})
+	}
+	for _, shelf := range entity.AskAll[*pb.ShelvedResponse](v, each) {
+		if shelf.Err != nil {
+			return shelf.Err
+		}
+		bytes += shelf.Reply.Bytes
+	}
+	if bytes > most {
+		return entity.Errorf(entity.TooLarge, "this server has no more room for files; tell those who run it")
+	}
+	return nil
+}
+
+// checkShelf counts the size again.
+func checkShelf(v *entity.View, report func(sentence string)) {
+	bytes := uint64(0)
+	for _, row := range contents.Scan(v, nil) {
+		bytes += row.Bytes
+	}
+	if size, _ := shelfSizes.Get(v); size.GetBytes() != bytes {
+		report(fmt.Sprintf("the objects of a shelf have %d bytes, but %d are counted", bytes, size.GetBytes()))
+	}
+}
