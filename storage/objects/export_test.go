@@ -1,0 +1,13 @@
+package objects
+
+import "testing"
+
+// NewBucket is S3 with another time after which a request has stalled.
+var NewBucket = newBucket
+
+// OnSync calls f in place of each fsync of a path until the test ends.
+func OnSync(t testing.TB, f func(path string) error) {
+	real := syncPath
+	t.Cleanup(func() { syncPath = real })
+	syncPath = f
+}

@@ -1,0 +1,279 @@
+package objects
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	// fanDigits of a name choose one of a tenant's 4,096 folders, so that each has 250 of a
+	// million objects. Two levels of 256 would take 256 MB and a new folder for most early objects.
+	fanDigits = 3
+	// draftSuffix ends the name of an object that is being put.
+	draftSuffix = ".new"
+	// listBatch is the number of names that List holds of each folder.
+	listBatch = 256
+)
+
+// folder keeps the object 7/abc… in the file 7/abc/abc…. It never removes a folder.
+type folder struct {
+	dir string
+	// durable has the folders whose own names this process has synced. That a folder exists is not
+	// enough: whoever made it may not have synced it yet, or may have crashed.
+	durable sync.Map
+	// busy has a channel for each name that is being changed, which is closed afterwards.
+	busy sync.Map
+}
+
+// Folder returns the store in dir, and makes dir if it is missing. Only the owner has access to
+// what it makes. One process at a time may change it.
+func Folder(dir string) (Store, error) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = makeRoot(dir)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make the folder for objects: %w", err)
+	}
+	return &folder{dir: dir}, nil
+}
+
+func makeRoot(dir string) error {
+	if info, err := os.Stat(dir); err == nil {
+		if !info.IsDir() {
+			return fmt.Errorf("%s is not a folder", dir)
+		}
+		return nil
+	}
+	if err := makeRoot(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return syncPath(filepath.Dir(dir))
+}
+
+func (f *folder) Put(ctx context.Context, name, path string) error {
+	unlock, err := f.lock(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := f.put(ctx, f.file(name), path); err != nil {
+		return fmt.Errorf("put an object: %w", err)
+	}
+	return nil
+}
+
+func (f *folder) put(ctx context.Context, file, path string) error {
+	size, err := sizeOf(path)
+	if err != nil {
+		return err
+	}
+	dir, draft := filepath.Dir(file), file+draftSuffix
+	if err := errors.Join(f.makeFolder(filepath.Dir(dir)), f.makeFolder(dir), remove(draft)); err != nil {
+		return err
+	}
+	if os.Link(path, draft) == nil {
+		now := time.Now()
+		err = errors.Join(os.Chmod(draft, 0o600), os.Chtimes(draft, now, now), syncPath(draft))
+	} else {
+		err = copyFile(ctx, draft, path, size)
+	}
+	if err == nil {
+		err = os.Rename(draft, file)
+	}
+	// The draft is also left if it was a link to the object itself: then Rename does nothing.
+	if err := errors.Join(err, remove(draft)); err != nil {
+		return err
+	}
+	return syncPath(dir)
+}
+
+func (f *folder) makeFolder(dir string) error {
+	err := os.Mkdir(dir, 0o700)
+	if errors.Is(err, fs.ErrExist) {
+		if _, ok := f.durable.Load(dir); ok {
+			return nil
+		}
+	} else if err != nil {
+		return err
+	}
+	if err := syncPath(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	f.durable.Store(dir, nil)
+	return nil
+}
+
+func copyFile(ctx context.Context, to, from string, size int64) error {
+	src, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer src.Close()
+	dst, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(dst, &exact{src, ctx, size}); err == nil {
+		err = dst.Sync()
+	}
+	return errors.Join(err, dst.Close())
+}
+
+func (f *folder) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	if err := checkRange(ctx, name, offset, length); err != nil {
+		return nil, err
+	}
+	file, err := os.Open(f.file(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = f.present(); err == nil {
+			err = ErrNotFound
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open an object: %w", err)
+	}
+	info, err := file.Stat()
+	if err == nil && info.Size() < offset+length {
+		err = ErrDamaged
+	}
+	if err == nil {
+		_, err = file.Seek(offset, io.SeekStart)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open an object: %w", errors.Join(err, file.Close()))
+	}
+	return &exact{file, ctx, length}, nil
+}
+
+func (f *folder) Delete(ctx context.Context, name string) error {
+	unlock, err := f.lock(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	file := f.file(name)
+	if err = errors.Join(remove(file+draftSuffix), remove(file)); err == nil {
+		// Also if nothing was there: an earlier Delete may have been interrupted before this step.
+		err = syncPath(filepath.Dir(file))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = f.present()
+	}
+	if err != nil {
+		return fmt.Errorf("delete an object: %w", err)
+	}
+	return nil
+}
+
+func (f *folder) List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error {
+	err := each(ctx, f.dir, func(tenant string, e fs.DirEntry) error {
+		number := e.Name()
+		if !e.IsDir() || strings.Trim(number, "0123456789") != "" {
+			return nil // lost+found, for example
+		}
+		return each(ctx, tenant, func(fan string, e fs.DirEntry) error {
+			if !e.IsDir() {
+				return nil
+			}
+			return each(ctx, fan, func(file string, e fs.DirEntry) error {
+				name := number + "/" + e.Name()
+				if !validName.MatchString(name) || f.file(name) != file {
+					return nil
+				}
+				info, err := e.Info()
+				if errors.Is(err, fs.ErrNotExist) {
+					return nil // It was deleted in the meantime.
+				}
+				if err == nil && !yield(name, info.Size(), info.ModTime()) {
+					return fs.SkipAll
+				}
+				return err
+			})
+		})
+	})
+	if err != nil && err != fs.SkipAll {
+		return fmt.Errorf("list objects: %w", err)
+	}
+	return nil
+}
+
+// each visits the entries of dir until visit fails.
+func each(ctx context.Context, dir string, visit func(path string, e fs.DirEntry) error) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	for ctx.Err() == nil {
+		entries, err := d.ReadDir(listBatch)
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			if err := visit(filepath.Join(dir, e.Name()), e); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// lock checks a name and waits until nobody else changes it, because it has only one draft.
+func (f *folder) lock(ctx context.Context, name string) (unlock func(), err error) {
+	if err := check(ctx, name); err != nil {
+		return nil, err
+	}
+	mine := make(chan struct{})
+	for {
+		theirs, taken := f.busy.LoadOrStore(name, mine)
+		if !taken {
+			return func() { f.busy.Delete(name); close(mine) }, nil
+		}
+		select {
+		case <-theirs.(chan struct{}):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func (f *folder) file(name string) string {
+	tenant, digits, _ := strings.Cut(name, "/")
+	return filepath.Join(f.dir, tenant, digits[:fanDigits], digits)
+}
+
+// present fails if the whole folder is gone, which says nothing about any one object.
+func (f *folder) present() error {
+	_, err := os.Stat(f.dir)
+	return err
+}
+
+func remove(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// syncPath makes a file, or the names in a folder, durable. A test replaces it to see the order.
+var syncPath = func(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}

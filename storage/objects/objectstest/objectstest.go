@@ -1,0 +1,151 @@
+// Package objectstest runs a real S3 server for tests: versitygw, in the version that
+// test/s3/go.mod pins. The go command builds it at the first use, which takes minutes, and keeps
+// it in its cache.
+package objectstest
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"kith/storage/objects"
+)
+
+const (
+	// Secret is the secret key of every server, for tests that look for it where it must not be.
+	Secret = "secret-key-of-the-test"
+	// startTimeout is long enough for a machine that runs many tests at once.
+	startTimeout = time.Minute
+)
+
+// Server is an S3 server on loopback with one empty bucket. It ends with its test.
+type Server struct {
+	Config objects.S3Config
+	// Dir is the bucket: the server keeps each object in the file with its name.
+	Dir string
+
+	t       testing.TB
+	root    string
+	process *os.Process   // nil while it is stopped
+	ended   chan struct{} // closed when the process has ended
+}
+
+// S3 starts a server and returns the settings for it.
+func S3(t testing.TB) objects.S3Config {
+	t.Helper()
+	return NewServer(t).Config
+}
+
+// NewServer starts a server.
+func NewServer(t testing.TB) *Server {
+	t.Helper()
+	root := t.TempDir()
+	s := &Server{t: t, root: root, Dir: filepath.Join(root, "buckets", "kith")}
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	s.must(free.Close())
+	s.Config = objects.S3Config{URL: "http://" + free.Addr().String(), Bucket: "kith", AccessKey: "kith-test", SecretKeyFile: filepath.Join(root, "secret")}
+	s.must(os.WriteFile(s.Config.SecretKeyFile, []byte(Secret+"\n"), 0o600))
+	s.must(os.MkdirAll(s.Dir, 0o700))
+	s.must(os.Mkdir(filepath.Join(root, "attributes"), 0o700))
+	t.Cleanup(s.Stop)
+	s.Start()
+	return s
+}
+
+// Start starts a stopped server again, at the same address and with the same objects.
+func (s *Server) Start() {
+	s.t.Helper()
+	if s.process != nil {
+		return
+	}
+	path, err := program()
+	s.must(err)
+	address := strings.TrimPrefix(s.Config.URL, "http://")
+	// With --sidecar it needs no extended attributes, which some file systems lack.
+	cmd := exec.Command(path, "--quiet", "--keep-alive", "--port", address, "--access", s.Config.AccessKey, "--secret", Secret,
+		"posix", "--sidecar", filepath.Join(s.root, "attributes"), filepath.Dir(s.Dir))
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	s.must(cmd.Start())
+	ended := make(chan struct{})
+	s.process, s.ended = cmd.Process, ended
+	go func() { // It ends with the process.
+		_ = cmd.Wait() // It is always killed.
+		close(ended)
+	}()
+	for late := time.After(startTimeout); ; {
+		if conn, err := net.Dial("tcp", address); err == nil {
+			s.must(conn.Close())
+			return
+		}
+		select {
+		case <-ended:
+			s.t.Fatalf("the S3 server has ended:\n%s", &output)
+		case <-late:
+			s.t.Fatalf("the S3 server does not listen after %v", startTimeout)
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+}
+
+// Stop kills the server, so that connections are refused.
+func (s *Server) Stop() {
+	if s.process != nil {
+		_ = s.process.Kill() // It may have ended by itself.
+		<-s.ended
+		s.process = nil
+	}
+}
+
+// Freeze makes the server silent until thaw is called: it accepts connections and answers nothing.
+func (s *Server) Freeze() (thaw func()) {
+	s.t.Helper()
+	s.must(s.process.Signal(syscall.SIGSTOP))
+	var status syscall.WaitStatus
+	_, err := syscall.Wait4(s.process.Pid, &status, syscall.WUNTRACED, nil)
+	s.must(err)
+	return func() { s.must(s.process.Signal(syscall.SIGCONT)) }
+}
+
+func (s *Server) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatalf("S3 server: %v", err)
+	}
+}
+
+// The folder and the environment are those from before any test could change them.
+var (
+	startDir, _ = os.Getwd() // Without it, commands run in the current folder.
+	startEnv    = os.Environ()
+)
+
+// program builds the server, or finds it in the cache.
+var program = sync.OnceValues(func() (string, error) {
+	root, err := output(startDir, "go", "list", "-m", "-f", "{{.Dir}}", "kith")
+	if err != nil {
+		return "", err
+	}
+	return output(root, filepath.Join(root, "scripts", "s3"))
+})
+
+func output(dir, name string, args ...string) (string, error) {
+	var complaints bytes.Buffer
+	cmd := exec.Command(name, args...)
+	cmd.Dir, cmd.Env, cmd.Stderr = dir, startEnv, &complaints
+	text, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &complaints)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
