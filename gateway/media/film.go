@@ -1,0 +1,211 @@
+package media
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sort"
+)
+
+// maxSamples bounds the samples of metadata in a film: an hour at 200 a second, in the bytes of
+// their largest table.
+const (
+	maxSamples    = 720_000
+	maxTableBytes = 12 + 12*maxSamples
+)
+
+// ErrNotFilm says that a file begins like an MP4 but is broken, or has too many parts to clean.
+var ErrNotFilm = errors.New("the file is not a film")
+
+// filmBoxes lists, for each box that is entered, the children that are needed to play a film. All
+// others are blanked: udta, meta and uuid, which have places, devices and XMP, what makers invent,
+// and free space, which may have old metadata. The file itself has the empty name.
+var filmBoxes = map[string][]string{
+	"":     {"ftyp", "moov", "mdat", "moof", "mfra", "styp", "sidx", "ssix"},
+	"moov": {"mvhd", "trak", "mvex", "iods"},
+	"trak": {"tkhd", "mdia", "edts", "tref", "trgr", "tapt"},
+	"mdia": {"mdhd", "hdlr", "minf", "elng"},
+	"minf": {"vmhd", "smhd", "nmhd", "sthd", "gmhd", "hmhd", "hdlr", "dinf", "stbl"},
+	"moof": {"mfhd", "traf"},
+	"traf": {"tfhd", "tfdt", "trun", "sbgp", "sgpd", "sdtp", "subs"},
+}
+
+// metadataHandlers mark the tracks in which action cameras, drones and phones record where they are.
+var metadataHandlers = []string{"meta", "camm"}
+
+// CleanFilm overwrites the metadata of an MP4, QuickTime or M4A file: places, devices, titles, the
+// times of recording, and the samples of tracks with metadata unless the film is in fragments. The
+// file keeps its size. It is left as it is if it has another format, or if the error is ErrNotFilm.
+// A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
+func CleanFilm(f *os.File) error {
+	info, err := f.Stat()
+	if err != nil {
+		return fmt.Errorf("read the film: %w", err)
+	}
+	w := &filmWalk{mp4: mp4{r: f}, size: info.Size()}
+	if filmBrand(w.read(0, w.size, headBytes)) == "" {
+		return w.err
+	}
+	w.enter(box{end: w.size})
+	if w.movies != 1 {
+		w.refuse("it does not have one list of tracks")
+	}
+	if !w.fragments {
+		for _, track := range w.metadataTracks {
+			w.blankSamples(w.find(track, "mdia", "minf", "stbl"))
+		}
+	}
+	if w.err != nil {
+		return w.err
+	}
+	if err := w.write(f); err != nil {
+		return fmt.Errorf("clean the film: %w", err)
+	}
+	return nil
+}
+
+// filmWalk collects the changes to a film, so that a broken one gets none.
+type filmWalk struct {
+	mp4
+	size           int64
+	movies         int
+	fragments      bool
+	media          []span // the content of each mdat, in order
+	metadataTracks []box
+	samples        int64 // of those tracks
+	sampleBytes    int64
+
+	renames []int64 // where a name becomes "free"
+	blanks  []span
+}
+
+type span struct{ from, to int64 }
+
+func (w *filmWalk) enter(parent box) {
+	for b := range w.boxes(parent) {
+		needed := slices.Contains(filmBoxes[parent.name], b.name)
+		switch top := parent.name == ""; {
+		case needed && b.name == "mdat": // A recording that was cut off plays up to there.
+			w.media = append(w.media, span{b.body, b.end})
+		case b.name == "" || b.cut && top:
+			// What is no box, such as a trailer or an appended archive, becomes free space.
+			if b.end-b.start >= 8 {
+				w.blanks = append(w.blanks, span{b.start, b.start + 4}, span{b.start + 8, b.end})
+				w.renames = append(w.renames, b.start+4)
+			} else {
+				w.blanks = append(w.blanks, span{b.start, b.end})
+			}
+			if !top && b.end-b.start >= 8 {
+				w.refuse("a box has no valid header")
+			}
+		case b.cut || b.name == "cmov":
+			w.refuse("a box is longer than its parent, or compressed")
+		case !needed:
+			w.renames = append(w.renames, b.start+4)
+			w.blanks = append(w.blanks, span{b.body, b.end})
+		default:
+			w.keep(b)
+		}
+	}
+}
+
+func (w *filmWalk) keep(b box) {
+	switch b.name {
+	case "moov":
+		w.movies++
+	case "mvex":
+		w.fragments = true
+	case "trak":
+		if slices.Contains(metadataHandlers, w.handler(b)) {
+			w.metadataTracks = append(w.metadataTracks, b)
+		}
+	case "mvhd", "tkhd", "mdhd":
+		// After the version and the flags, they say when they were made and changed.
+		times := int64(8)
+		if hasAt(w.read(b.body, b.end, 1), 0, "\x01") {
+			times = 16
+		}
+		w.blanks = append(w.blanks, span{b.body + 4, min(b.body+4+times, b.end)})
+	}
+	if filmBoxes[b.name] != nil {
+		w.enter(b)
+	}
+}
+
+// blankSamples blanks the samples that a table describes. They lie in chunks, whose offsets one box
+// has; a second says from which chunk on each has how many samples, and a third their sizes.
+func (w *filmWalk) blankSamples(table box) {
+	content := func(name string, skip int64) []byte {
+		b := w.find(table, name)
+		return w.read(b.body+skip, b.end, maxTableBytes)
+	}
+	offsets, width := content("stco", 8), 4
+	if offsets == nil {
+		offsets, width = content("co64", 8), 8
+	}
+	runs, sizes := content("stsc", 8), content("stsz", 4)
+	if len(sizes) < 8 {
+		return
+	}
+	each, left, sizes := int64(big.Uint32(sizes)), int64(big.Uint32(sizes[4:])), sizes[8:]
+	if w.samples += max(left, int64(len(offsets)/width), int64(len(runs)/12)); w.samples > maxSamples || each == 0 && int64(len(sizes)) < 4*left {
+		w.refuse("a track has too many samples, or no sizes for them")
+	}
+	var perChunk int64
+	for chunk := uint32(1); len(offsets) >= width && w.err == nil; chunk, offsets = chunk+1, offsets[width:] {
+		for ; len(runs) >= 12 && big.Uint32(runs) <= chunk; runs = runs[12:] {
+			perChunk = int64(big.Uint32(runs[4:]))
+		}
+		from := int64(big.Uint32(offsets))
+		if width == 8 {
+			from = int64(min(big.Uint64(offsets), uint64(w.size)))
+		}
+		n := min(perChunk, left)
+		length := n * each
+		for left -= n; each == 0 && n > 0; n, sizes = n-1, sizes[4:] {
+			length += int64(big.Uint32(sizes))
+		}
+		w.blankMedia(from, from+length)
+	}
+}
+
+// blankMedia blanks a range as far as it is in the mdat in which it starts, so that no table can
+// make it destroy a box.
+func (w *filmWalk) blankMedia(from, to int64) {
+	i := sort.Search(len(w.media), func(i int) bool { return w.media[i].to > from })
+	if i == len(w.media) || w.media[i].from > from {
+		return
+	}
+	to = min(to, w.media[i].to)
+	w.blanks = append(w.blanks, span{from, to})
+	if w.sampleBytes += to - from; w.sampleBytes > w.size {
+		w.refuse("its samples overlap")
+	}
+}
+
+func (w *filmWalk) write(f *os.File) error {
+	have, zeros := make([]byte, bufferBytes), make([]byte, bufferBytes)
+	// What is right already is not written, so that a clean file stays untouched.
+	set := func(at int64, want []byte) error {
+		_, err := f.ReadAt(have[:len(want)], at)
+		if err == nil && !bytes.Equal(have[:len(want)], want) {
+			_, err = f.WriteAt(want, at)
+		}
+		return err
+	}
+	for _, at := range w.renames {
+		if err := set(at, []byte("free")); err != nil {
+			return err
+		}
+	}
+	for _, s := range w.blanks {
+		for at := s.from; at < s.to; at += bufferBytes {
+			if err := set(at, zeros[:min(s.to-at, bufferBytes)]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

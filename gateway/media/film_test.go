@@ -1,0 +1,227 @@
+package media
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func sniff(file []byte) (Kind, string) { return Sniff(bytes.NewReader(file), int64(len(file))) }
+
+func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
+	film := sample(t, "film.mp4")
+	for _, c := range []struct {
+		name string // of a sample, if there is no file
+		file []byte
+		kind Kind
+		mime string
+	}{
+		{"progressive.jpg", nil, Picture, "image/jpeg"},
+		{"animated.png", nil, Picture, "image/png"},
+		{"a GIF", asGIF(t, screen), Picture, "image/gif"},
+		{"animated.webp", nil, Picture, "image/webp"},
+		{"film.mp4", nil, Film, "video/mp4"},
+		{"film.mov", nil, Film, "video/quicktime"},
+		{"film.webm", nil, Film, "video/webm"},
+		{"voice.webm", nil, Sound, "audio/webm"},
+		{"voice.m4a", nil, Sound, "audio/mp4"},
+		{"fragments.mp4", nil, Sound, "audio/mp4"},
+		{"voice.opus", nil, Sound, "audio/ogg"},
+		{"voice.mp3", nil, Sound, "audio/mpeg"},
+		{"untagged.mp3", nil, Sound, "audio/mpeg"},
+		{"voice.wav", nil, Sound, "audio/wav"},
+		{"voice.flac", nil, Sound, "audio/flac"},
+
+		{"still.avif", nil, Document, ""},
+		{"film.mkv", nil, Document, ""},
+		{"HEIC with a track", patch(film, 8, "heic"), Document, ""},
+		{"AVIF that calls itself MP4 first", patch(film, 20, "avis"), Document, ""},
+		{"an MP4 without tracks", film[:len(film)/2], Document, ""},
+		{"nothing", []byte{}, Document, ""},
+		{"SVG", []byte(`<svg xmlns="http://www.w3.org/2000/svg" onload="alert(1)"/>`), Document, ""},
+		{"HTML", []byte("<!doctype html>"), Document, ""},
+		{"HTML that begins like MP4", []byte("<!--ftypisom--><script>alert(1)</script>"), Document, ""},
+		{"HTML with a tag of MP3", []byte("ID3\x04\x00\x00\x00\x00\x00\x00<script>alert(1)</script>"), Document, ""},
+		{"UTF-16", []byte("\xff\xfe" + strings.Repeat("a\x00", 2000)), Document, ""},
+		{"one header of MP3", []byte("\xff\xfb\x90\x00" + strings.Repeat("a", 2000)), Document, ""},
+		{"Ogg with a film", bytes.Replace(sample(t, "voice.opus"), []byte("OpusHead"), []byte("\x80theora\x03"), 1), Document, ""},
+		{"AVI", []byte("RIFF\x00\x00\x00\x00AVI LIST"), Document, ""},
+		{"PDF", []byte("%PDF-1.7\n"), Document, ""},
+	} {
+		if c.file == nil {
+			c.file = sample(t, c.name)
+		}
+		if c.kind == Document {
+			c.mime = "application/octet-stream"
+		}
+		if kind, mime := sniff(c.file); kind != c.kind || mime != c.mime {
+			t.Errorf("%s is %d %s, want %d %s", c.name, kind, mime, c.kind, c.mime)
+		}
+	}
+}
+
+// cleanFilm also checks what holds for every file.
+func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
+	t.Helper()
+	f, err := os.Create(filepath.Join(t.TempDir(), "film"))
+	must(t, err)
+	defer f.Close()
+	_, err = f.Write(file)
+	must(t, err)
+	refusal := CleanFilm(f)
+	got, err := os.ReadFile(f.Name())
+	must(t, err)
+	if len(got) != len(file) || refusal != nil && (!errors.Is(refusal, ErrNotFilm) || !bytes.Equal(got, file)) {
+		t.Errorf("%d bytes became %d with the error %v, want the same size, and no change after an error", len(file), len(got), refusal)
+	}
+	// A second call must not even try to write.
+	readOnly, err := os.Open(f.Name())
+	must(t, err)
+	defer readOnly.Close()
+	if err := CleanFilm(readOnly); refusal == nil && err != nil {
+		t.Errorf("the second call gives %v", err)
+	}
+	return got, refusal
+}
+
+func content(file []byte, path ...string) []byte {
+	b := (&mp4{r: bytes.NewReader(file)}).find(box{end: int64(len(file))}, path...)
+	return file[b.body:b.end]
+}
+
+func TestARealFilmLosesItsPlaceAndTimeAndKeepsItsSamples(t *testing.T) {
+	const recorded = "\xda\x5b\xde\x1a" // in seconds since 1904
+	for _, name := range []string{"film.mp4", "film.mov", "voice.m4a", "fragments.mp4"} {
+		file := sample(t, name)
+		got, err := cleanFilm(t, file)
+		must(t, err)
+		place := "loci"
+		if name == "film.mov" {
+			place = "+48.8584"
+		}
+		for _, secret := range []string{canary, place, recorded} {
+			if before, after := bytes.Contains(file, []byte(secret)), bytes.Contains(got, []byte(secret)); !before || after {
+				t.Errorf("%s has %q before: %t, after: %t", name, secret, before, after)
+			}
+		}
+		for _, path := range [][]string{{"mdat"}, {"moov", "trak", "mdia", "minf"}, {"moov", "trak", "edts"}, {"moof"}} {
+			if !bytes.Equal(content(got, path...), content(file, path...)) {
+				t.Errorf("%s: %v has changed", name, path)
+			}
+		}
+		if header := []string{"moov", "trak", "tkhd"}; !bytes.Equal(content(got, header...)[12:], content(file, header...)[12:]) {
+			t.Errorf("%s: the size or the rotation has changed", name)
+		}
+	}
+}
+
+func atom(name string, parts ...string) string {
+	body := strings.Join(parts, "")
+	return numbers(8+len(body)) + name + body
+}
+
+func numbers(list ...int) string {
+	var b []byte
+	for _, n := range list {
+		b = big.AppendUint32(b, uint32(n))
+	}
+	return string(b)
+}
+
+func track(handler string, table ...string) string {
+	return atom("trak", atom("mdia", atom("hdlr", numbers(0, 0), handler), atom("minf", atom("stbl", table...))))
+}
+
+// fileType has 16 bytes, so the content of an mdat after it starts at 24.
+var fileType = atom("ftyp", "mp42", numbers(0))
+
+func TestEverythingButWhatPlaysIsBlanked(t *testing.T) {
+	const blank = "\x00\x00\x00\x00\x00\x00"
+	movie, free := atom("moov", track("vide")), atom("free", blank)
+	oneEach := atom("stsc", numbers(0, 1, 1, 1, 1))
+	listed := atom("moov", track("meta", atom("stco", numbers(0, 3, 25, 38, 45)), atom("stsc", numbers(0, 2, 1, 2, 1, 2, 1, 1)), atom("stsz", numbers(0, 0, 4, 5, 7, 6, 6))))
+	fixed := atom("moov", track("camm", atom("co64", numbers(0, 1, 0, 25)), oneEach, atom("stsz", numbers(0, 6, 1))))
+	astray := atom("moov", track("meta", atom("stco", numbers(0, 3, 0, 25, 1<<30)), oneEach, atom("stsz", numbers(0, 1000, 3))))
+	for name, c := range map[string][2]string{
+		"XMP and what makers invent": {atom("uuid", canary) + movie + atom("sefd", canary), free + movie + free},
+		"old metadata in free space": {movie + atom("skip", canary), movie + free},
+		"deep inside": {
+			atom("moov", atom("meta", canary), atom("trak", atom("udta", canary), atom("mdia", atom("minf", atom("uuid", canary))))) + atom("moof", atom("traf", atom("udta", canary))),
+			atom("moov", free, atom("trak", free, atom("mdia", atom("minf", free)))) + atom("moof", atom("traf", free))},
+		"a size of 64 bits":      {movie + numbers(1) + "meta" + numbers(0, 22) + canary, movie + numbers(1) + "free" + numbers(0, 22) + blank},
+		"a box up to the end":    {movie + numbers(0) + "meta" + canary, movie + numbers(0) + "free" + blank},
+		"times of 64 bits":       {atom("moov", atom("mvhd", numbers(1<<24, 1, 2, 3, 4, 600))), atom("moov", atom("mvhd", numbers(1<<24, 0, 0, 0, 0, 600)))},
+		"an appended archive":    {movie + "PK\x03\x04abcd" + canary, movie + numbers(0) + "free" + blank},
+		"a short trailer":        {movie + canary, movie + blank},
+		"an interrupted call":    {movie + "PK\x03\x04free" + canary, movie + numbers(0) + "free" + blank},
+		"a cut recording stays":  {movie + numbers(1000) + "mdat" + "frames", movie + numbers(1000) + "mdat" + "frames"},
+		"a track of places":      {atom("mdat", "a", canary, canary, "b", canary, "c", canary, "d") + listed, atom("mdat", "a", blank, blank, "b", blank, "c", blank, "d") + listed},
+		"one with fixed sizes":   {atom("mdat", "a", canary, "b") + fixed, atom("mdat", "a", blank, "b") + fixed},
+		"one that points astray": {atom("mdat", "a", canary) + astray, atom("mdat", "a", blank) + astray},
+	} {
+		if got, err := cleanFilm(t, []byte(fileType+c[0])); err != nil || string(got) != fileType+c[1] {
+			t.Errorf("%s: got %q (%v), want %q", name, got, err, fileType+c[1])
+		}
+	}
+}
+
+func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
+	movie := atom("moov", atom("udta", canary))
+	for name, rest := range map[string]string{
+		"no tracks":           atom("udta", canary),
+		"truncated":           movie[:len(movie)-1],
+		"two lists of tracks": movie + movie,
+		"a child too long":    atom("moov", numbers(100), "udta", canary),
+		"a child too short":   atom("moov", numbers(4), "udta", canary),
+		"compressed":          atom("moov", atom("cmov", canary)),
+		"endless boxes":       movie + strings.Repeat(atom("free"), maxBoxes),
+		"endless samples":     atom("moov", track("meta", atom("stsz", numbers(0, 1, 1<<30)))),
+		"the same samples again and again": atom("mdat", strings.Repeat("a", 1000)) +
+			atom("moov", track("meta", atom("stco", numbers(0, 3, 24, 24, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 1000, 3)))),
+	} {
+		if _, err := cleanFilm(t, []byte(fileType+rest)); !errors.Is(err, ErrNotFilm) {
+			t.Errorf("%s: error = %v, want ErrNotFilm", name, err)
+		}
+	}
+	for _, name := range []string{"film.webm", "voice.mp3", "still.avif"} {
+		if got, err := cleanFilm(t, sample(t, name)); err != nil || !bytes.Equal(got, sample(t, name)) {
+			t.Errorf("%s has changed (%v)", name, err)
+		}
+	}
+}
+
+func FuzzSniffAndCleanFilm(f *testing.F) {
+	for _, name := range []string{"film.mov", "fragments.mp4", "voice.webm", "voice.opus", "voice.mp3"} {
+		f.Add(sample(f, name))
+	}
+	f.Add([]byte(fileType + atom("mdat", canary) + atom("moov", track("soun"),
+		track("meta", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 0, 1, 6))))))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		_, before := sniff(file)
+		got, _ := cleanFilm(t, file) // It checks the error.
+		if _, after := sniff(got); after != before {
+			t.Errorf("%s has become %s", before, after)
+		}
+	})
+}
+
+// BenchmarkFilm shows that the samples of a film of 200 MB are not read.
+func BenchmarkFilm(b *testing.B) {
+	const size = 200 << 20
+	f, err := os.Create(filepath.Join(b.TempDir(), "film"))
+	must(b, err)
+	defer f.Close()
+	head := slices.Concat(sample(b, "film.mov"), []byte(numbers(0)+"mdat"))
+	must(b, f.Truncate(size))
+	for b.Loop() {
+		_, err := f.WriteAt(head, 0)
+		if kind, _ := Sniff(f, size); kind != Film {
+			b.Fatal("it is no film")
+		}
+		must(b, errors.Join(err, CleanFilm(f)))
+	}
+}

@@ -1,0 +1,178 @@
+package media
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"image/jpeg"
+	"slices"
+)
+
+// maxScans bounds the passes over a JPEG. Encoders make up to 18. Each one can take a few bytes
+// in the file and a third of a second in the decoder.
+const maxScans = 32
+
+// The markers of JPEG, from table B.1 of ITU T.81.
+const (
+	markBaseline    = 0xc0
+	markExtended    = 0xc1
+	markProgressive = 0xc2
+	markHuffman     = 0xc4
+	markRestart0    = 0xd0
+	markRestart7    = 0xd7
+	markStart       = 0xd8
+	markEnd         = 0xd9
+	markScan        = 0xda
+	markQuantizers  = 0xdb
+	markInterval    = 0xdd
+	markJFIF        = 0xe0
+	markExif        = 0xe1
+	markProfile     = 0xe2
+	markAdobe       = 0xee
+	markLastApp     = 0xef
+	markComment     = 0xfe
+
+	profilePrefix = "ICC_PROFILE\x00"
+	onlyPart      = "\x01\x01" // part 1 of 1
+)
+
+// jpegWalk is the state of a walk through a JPEG.
+type jpegWalk struct {
+	*plan
+	jfif         []byte
+	body         pieces
+	scans        int
+	profileBytes int
+	ycc          bool   // the decoder returns its planes as they are
+	restarts     bool   // scans have restart markers
+	fine         []byte // the ids of the components with more than one block in a unit
+}
+
+func (p *plan) walkJPEG(c *cursor) error {
+	w := jpegWalk{plan: p, ycc: true}
+	c.skip(2)
+	for marker := nextMarker(c); marker != markEnd; {
+		from := c.at - 2
+		length := int(big.Uint16(c.next(2)))
+		if length < 2 {
+			return errors.New("it is truncated, or a segment has no length")
+		}
+		data := c.next(length - 2)
+		if c.err != nil {
+			return c.err
+		}
+		if err := errors.Join(p.countSegment(), w.segment(marker, data, from, c.at)); err != nil {
+			return err
+		}
+		isScan, scanFrom := marker == markScan, c.at
+		if marker = nextMarker(c); isScan && c.err == nil {
+			w.body.keep(scanFrom, c.at-2)
+		}
+	}
+	if !w.ycc {
+		p.decoderBytes += 4 * p.pixels()
+	}
+	p.decode, p.clean = jpeg.Decode, w.file()
+	return nil
+}
+
+// file returns a JPEG of what has been kept so far.
+func (w *jpegWalk) file() (f pieces) {
+	f.add([]byte{0xff, markStart})
+	f.add(w.jfif)
+	if w.orientation > 1 {
+		f.add(jpegSegment(markExif, []byte(exifPrefix), minimalExif(w.orientation)))
+	}
+	f.join(w.body)
+	f.add([]byte{0xff, markEnd})
+	return f
+}
+
+// nextMarker goes past the next marker that is not part of a scan, and returns it.
+func nextMarker(c *cursor) byte {
+	for c.err == nil {
+		c.skipPast(0xff)
+		marker := c.byte()
+		for marker == 0xff {
+			marker = c.byte()
+		}
+		if marker != 0 && (marker < markRestart0 || marker > markRestart7) {
+			return marker
+		}
+	}
+	return 0
+}
+
+// segment judges one segment, which is between from and to in the file.
+func (w *jpegWalk) segment(marker byte, data []byte, from, to int64) error {
+	switch {
+	case marker == markBaseline || marker == markExtended || marker == markProgressive:
+		w.body.keep(from, to)
+		return w.frame(data, marker == markProgressive)
+	case marker == markScan:
+		if w.scans++; w.scans > maxScans {
+			return fmt.Errorf("%w: it has more than %d scans", ErrTooManyPixels, maxScans)
+		}
+		// The decoder of Go 1.26 miscounts the restarts in a scan of only such a component. So it
+		// gets the scans before that one, which have the average of each block.
+		if w.restarts && !w.coarse && len(data) > 1 && data[0] == 1 && slices.Contains(w.fine, data[1]) {
+			still := w.file()
+			w.still, w.coarse = &still, true
+		}
+		w.body.keep(from, to)
+	case marker == markInterval:
+		w.restarts = !hasAt(data, 0, "\x00\x00")
+		w.body.keep(from, to)
+	case marker == markHuffman || marker == markQuantizers:
+		w.body.keep(from, to)
+	case marker != markComment && (marker < markJFIF || marker > markLastApp):
+		return fmt.Errorf("it has the marker %#x, which browsers do not know", marker)
+	case w.scans > 0: // Browsers have decided how to show it by now.
+	case marker == markJFIF && hasAt(data, 0, "JFIF\x00") && len(data) >= 12:
+		w.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Its thumbnail has 0 × 0 pixels.
+	case marker == markExif && hasAt(data, 0, exifPrefix) && w.orientation == 0:
+		w.orientation = readOrientation(data)
+	case marker == markProfile && hasAt(data, 0, profilePrefix):
+		if w.profileBytes += len(data); w.profileBytes > maxProfileBytes {
+			return errLargeProfile
+		}
+		if whole, ok := bytes.CutPrefix(data, []byte(profilePrefix+onlyPart)); ok {
+			w.profile = bytes.Clone(whole)
+		}
+		w.body.keep(from, to)
+	case marker == markAdobe && hasAt(data, 0, "Adobe") && len(data) >= 12:
+		w.ycc = w.ycc && data[11] != 0 // It says what the components mean.
+		w.body.add(jpegSegment(markAdobe, data[:12]))
+	}
+	return nil
+}
+
+// frame reads the size of the picture and of its components.
+func (w *jpegWalk) frame(data []byte, progressive bool) error {
+	if len(data) < 9 || len(data) != 6+3*int(data[5]) {
+		return errors.New("its header has a wrong length")
+	}
+	height, width := int64(big.Uint16(data[1:])), int64(big.Uint16(data[3:]))
+	if width == 0 || height == 0 {
+		return errors.New("it has no pixels")
+	}
+	// The decoder counts in units of the blocks of the first component.
+	across, down := 8*max(1, int64(data[7]>>4)), 8*max(1, int64(data[7]&15))
+	units := (width/across + 1) * (height/down + 1)
+	for component := range slices.Chunk(data[6:], 3) {
+		w.decoderBytes += units * 64 * int64(component[1]>>4) * int64(component[1]&15)
+		if component[1] != 0x11 && data[5] > 1 {
+			w.fine = append(w.fine, component[0])
+		}
+	}
+	if progressive {
+		w.decoderBytes *= 5 // It also keeps an int32 for each sample.
+	}
+	w.ycc = w.ycc && data[5] != 4 && data[6] != 'R'
+	return w.setSize(width, height)
+}
+
+func jpegSegment(marker byte, parts ...[]byte) []byte {
+	data := slices.Concat(parts...)
+	return append(big.AppendUint16([]byte{0xff, marker}, uint16(len(data)+2)), data...)
+}

@@ -1,0 +1,219 @@
+package media
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"image"
+	"io"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+)
+
+const (
+	// MaxPixels bounds a picture. Cameras that are sold with 50 megapixels have up to 51.1.
+	MaxPixels = 52_000_000
+	// MaxSide bounds its width and height. Browsers draw no more.
+	MaxSide = 32_767
+	// MaxPictureBytes bounds its file.
+	MaxPictureBytes = 128 << 20
+	// MaxFrames bounds an animation: three minutes at 25 frames a second.
+	MaxFrames = 4500
+	// maxFramePixels bounds all frames together, which a browser decodes: 20 s of full HD.
+	maxFramePixels = 1 << 30
+	// maxProfileBytes bounds a colour profile. The largest, for printing, have 3.5 MB.
+	maxProfileBytes = 4 << 20
+	// maxSegments bounds the segments or chunks of a file. A PNG has one for each 8 KiB.
+	maxSegments = 1 << 16
+
+	// DefaultMemoryBytes is enough for the usual kinds of pictures with MaxPixels. The dearest,
+	// such as a progressive JPEG with full colour, need 15 bytes a pixel and stop at about 30 million.
+	DefaultMemoryBytes = 512 << 20
+	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
+	maxWaiting = 256
+	maxWait    = 30 * time.Second
+)
+
+var (
+	// ErrNotPicture says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
+	ErrNotPicture = errors.New("the file is not a picture")
+	// ErrTooManyPixels says that showing a picture would take too much memory or time.
+	ErrTooManyPixels = errors.New("the picture is too large")
+	// ErrBusy says that too many pictures are waiting. The same call may succeed later.
+	ErrBusy = errors.New("too many pictures are waiting")
+)
+
+// PictureInfo describes what Cleaner.Picture has written.
+type PictureInfo struct {
+	// Width and Height are in pixels, as the picture is shown, after its orientation.
+	Width, Height int
+	// The picture, the medium and the small thumbnail follow each other in this order. One that
+	// would not be clearly smaller than the one before it has 0 bytes.
+	Bytes, MediumBytes, SmallBytes int64
+	// ThumbnailType is image/jpeg, or image/png if the picture has transparency.
+	ThumbnailType string
+	// Animated pictures have more than one frame. Their thumbnails show the first.
+	Animated bool
+	// Blur is a ThumbHash of at most 25 bytes.
+	Blur []byte
+}
+
+// Cleaner bounds what all pictures use together, so a server has one. The zero value works.
+type Cleaner struct {
+	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
+	Cores int
+	// MemoryBytes bounds what they allocate, which the collector frees in its own time. A picture
+	// that needs more on its own is too large. The default is DefaultMemoryBytes.
+	MemoryBytes int64
+
+	once          sync.Once
+	cores, memory *semaphore.Weighted
+	waiting       atomic.Int32
+}
+
+// Picture writes to dst the picture in src without its metadata, and then its thumbnails. The same
+// src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
+// dst or ctx is returned as such, and never as ErrNotPicture.
+func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (PictureInfo, error) {
+	c.once.Do(func() {
+		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
+		c.memory = semaphore.NewWeighted(c.budget())
+	})
+	if err := c.acquire(ctx, c.cores, 1); err != nil {
+		return PictureInfo{}, err
+	}
+	defer c.cores.Release(1)
+	in := &source{ctx: ctx, r: src, size: size}
+	p, err := walk(in)
+	if err != nil || in.err != nil {
+		return PictureInfo{}, in.blame(err)
+	}
+	need := p.decoderBytes + thumbnailMemory(p.size)
+	if need > c.budget() {
+		return PictureInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
+	}
+	if err := c.acquire(ctx, c.memory, need); err != nil {
+		return PictureInfo{}, err
+	}
+	defer c.memory.Release(need)
+	first, err := p.firstFrame(in)
+	if err != nil || in.err != nil {
+		return PictureInfo{}, in.blame(err)
+	}
+	info, thumbnails, err := p.thumbnails(first)
+	if err != nil {
+		return PictureInfo{}, err
+	}
+	p.clean.add(thumbnails)
+	if _, err := io.Copy(dst, p.clean.reader(in)); err != nil {
+		return PictureInfo{}, fmt.Errorf("write the picture: %w", err)
+	}
+	return info, nil
+}
+
+func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryBytes) }
+
+func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) error {
+	if err := ctx.Err(); err != nil || s.TryAcquire(n) {
+		return err
+	}
+	defer c.waiting.Add(-1)
+	if c.waiting.Add(1) > maxWaiting {
+		return ErrBusy
+	}
+	limited, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	if s.Acquire(limited, n) != nil {
+		return cmp.Or(ctx.Err(), ErrBusy)
+	}
+	return nil
+}
+
+// plan is what the walk through a picture has found.
+type plan struct {
+	size        image.Point // as stored, before the orientation
+	orientation int         // as in Exif, 1 to 8; 0 if the file has none
+	profile     []byte      // the colour profile, if there is one that thumbnails might take
+	frames      int
+	framePixels int64
+	segments    int
+
+	clean pieces // the picture without metadata
+
+	decode       func(io.Reader) (image.Image, error)
+	decoderBytes int64       // the most that decode allocates
+	still        *pieces     // what decode reads
+	origin       image.Point // where its result is in the picture
+	coarse       bool        // its result has only the average of each 8 × 8 pixels
+}
+
+func walk(in *source) (*plan, error) {
+	if in.size > MaxPictureBytes {
+		return nil, fmt.Errorf("%w: it has more than %d MiB", ErrTooManyPixels, MaxPictureBytes>>20)
+	}
+	p := &plan{}
+	p.still = &p.clean
+	var err error
+	switch pictureType(in.head()) {
+	case "image/jpeg":
+		err = p.walkJPEG(newCursor(in))
+	case "image/png":
+		err = p.walkPNG(newCursor(in))
+	case "image/gif":
+		err = p.walkGIF(newCursor(in))
+	case "image/webp":
+		err = p.walkWebP(newCursor(in))
+	}
+	if err == nil && p.pixels() == 0 {
+		err = errors.New("it has no pixels")
+	}
+	return p, err
+}
+
+func (p *plan) setSize(width, height int64) error {
+	switch {
+	case p.pixels() != 0:
+		return errors.New("it has two sizes")
+	case width > MaxSide || height > MaxSide || width*height > MaxPixels:
+		return fmt.Errorf("%w: it has %d × %d pixels", ErrTooManyPixels, width, height)
+	}
+	p.size = image.Pt(int(width), int(height))
+	return nil
+}
+
+func (p *plan) pixels() int64 { return int64(p.size.X) * int64(p.size.Y) }
+
+func (p *plan) countFrame(x, y, width, height int64) error {
+	if x+width > int64(p.size.X) || y+height > int64(p.size.Y) {
+		return errors.New("a frame is outside of it")
+	}
+	p.frames++
+	if p.framePixels += width * height; p.frames > MaxFrames || p.framePixels > maxFramePixels {
+		return fmt.Errorf("%w: it has too many frames", ErrTooManyPixels)
+	}
+	return nil
+}
+
+func (p *plan) countSegment() error {
+	if p.segments++; p.segments > maxSegments {
+		return fmt.Errorf("%w: it has more than %d parts", ErrTooManyPixels, maxSegments)
+	}
+	return nil
+}
+
+var errLargeProfile = fmt.Errorf("%w: its colour profile has more than %d MiB", ErrTooManyPixels, maxProfileBytes>>20)
+
+func (p *plan) firstFrame(in *source) (first image.Image, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			first, err = nil, fmt.Errorf("its decoder has panicked: %v", r)
+		}
+	}()
+	return p.decode(bufio.NewReaderSize(p.still.reader(in), bufferBytes))
+}

@@ -1,0 +1,133 @@
+package media
+
+import (
+	"bytes"
+	"compress/zlib"
+	"errors"
+	"hash/crc32"
+	"image/png"
+	"io"
+)
+
+const (
+	pngSignature = "\x89PNG\r\n\x1a\n"
+	// pngHeadBytes are the signature and the chunk IHDR.
+	pngHeadBytes = 8 + 12 + 13
+)
+
+// pngChunks lists the chunks that are kept as they are, with the most bytes that each can need.
+var pngChunks = map[string]int64{
+	"PLTE": 768, "tRNS": 256, "IDAT": MaxPictureBytes, "IEND": 0, // pixels
+	"gAMA": 4, "cHRM": 32, "sRGB": 1, "sBIT": 4, "cICP": 4, "mDCV": 24, "cLLI": 8, "bKGD": 6, "pHYs": 9, // colours and shape
+	"acTL": 8, "fcTL": 26, "fdAT": MaxPictureBytes, // animation
+}
+
+func (p *plan) walkPNG(c *cursor) error {
+	if err := p.pngHeader(c.next(pngHeadBytes)); err != nil {
+		return err
+	}
+	var body pieces
+	var profile []byte
+	for name, hadProfile := "", false; name != "IEND"; {
+		from := c.at
+		header := c.next(8)
+		length := int64(big.Uint32(header))
+		name = string(header[4:])
+		c.skip(length + 4)
+		if err := errors.Join(c.err, p.countSegment()); err != nil {
+			return err
+		}
+		start, end := from+8, c.at-4
+		var err error
+		switch most, known := pngChunks[name]; {
+		case known && length <= most:
+			body.keep(from, c.at)
+			if name == "fcTL" {
+				err = p.pngFrame(readUpTo(c.in, start, end, most))
+			}
+		case name == "eXIf" && p.orientation == 0:
+			p.orientation = readOrientation(readUpTo(c.in, start, end, bufferBytes))
+		case name == "iCCP" && !hadProfile:
+			hadProfile = true
+			profile, err = inflateProfile(readUpTo(c.in, start, end, maxProfileBytes))
+		case name[0]&0x20 == 0: // A capital letter says that it is needed.
+			err = errors.New("it needs a chunk that browsers do not know")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	p.decode = png.Decode
+	p.clean.keep(0, pngHeadBytes)
+	if p.orientation > 1 {
+		p.clean.add(pngChunk("eXIf", minimalExif(p.orientation)))
+	}
+	p.profile = profile
+	p.clean.add(pngProfile(profile))
+	p.clean.join(body)
+	return nil
+}
+
+func (p *plan) pngHeader(head []byte) error {
+	if !hasAt(head, 8, "\x00\x00\x00\x0dIHDR") {
+		return errors.New("it has no header")
+	}
+	if err := p.setSize(int64(big.Uint32(head[16:])), int64(big.Uint32(head[20:]))); err != nil {
+		return err
+	}
+	const withPalette = 3
+	depth, colours, interlaced := head[24], head[25], head[28] != 0
+	switch p.decoderBytes = p.pixels(); {
+	case depth == 16:
+		p.decoderBytes *= 8
+	case colours != withPalette:
+		p.decoderBytes *= 4
+	}
+	if interlaced {
+		p.decoderBytes *= 2 // Each pass is a picture of its own at first.
+	}
+	return nil
+}
+
+func (p *plan) pngFrame(control []byte) error {
+	if len(control) < 26 {
+		return errors.New("a frame has no header")
+	}
+	field := func(at int) int64 { return int64(big.Uint32(control[at:])) }
+	return p.countFrame(field(12), field(16), field(4), field(8))
+}
+
+// inflateProfile returns the profile in a chunk iCCP, or nil if it is broken: browsers show such
+// a picture without it.
+func inflateProfile(chunk []byte) ([]byte, error) {
+	_, packed, _ := bytes.Cut(chunk, []byte{0, 0}) // They follow its name, which is dropped.
+	r, err := zlib.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, nil
+	}
+	profile, err := io.ReadAll(io.LimitReader(r, maxProfileBytes+1))
+	switch {
+	case len(profile) > maxProfileBytes:
+		return nil, errLargeProfile
+	case err != nil:
+		return nil, nil
+	}
+	return profile, nil
+}
+
+// pngProfile returns the chunk for a profile, if there is one.
+func pngProfile(profile []byte) []byte {
+	if len(profile) == 0 {
+		return nil
+	}
+	data := bytes.NewBufferString("ICC\x00\x00")
+	w := zlib.NewWriter(data)
+	_, _ = w.Write(profile) // A buffer takes everything.
+	_ = w.Close()           // Likewise.
+	return pngChunk("iCCP", data.Bytes())
+}
+
+func pngChunk(name string, data []byte) []byte {
+	chunk := append(append(big.AppendUint32(nil, uint32(len(data))), name...), data...)
+	return big.AppendUint32(chunk, crc32.ChecksumIEEE(chunk[4:]))
+}

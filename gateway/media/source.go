@@ -1,0 +1,173 @@
+package media
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+)
+
+const (
+	// bufferBytes holds the longest segment of a JPEG.
+	bufferBytes = 64 << 10
+	// headBytes of a file tell its type.
+	headBytes = 512
+)
+
+var (
+	big    = binary.BigEndian
+	little = binary.LittleEndian
+)
+
+// source is a file that remembers why it could not be read, because a decoder reports a failing
+// disk like a broken picture.
+type source struct {
+	ctx  context.Context
+	r    io.ReaderAt
+	size int64
+	err  error
+}
+
+// ReadAt must be asked only for bytes below size.
+func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
+	if err = s.ctx.Err(); err == nil {
+		n, err = s.r.ReadAt(p, at)
+	}
+	if n == len(p) {
+		return n, nil
+	}
+	if err == io.EOF {
+		err = io.ErrUnexpectedEOF
+	}
+	s.err = cmp.Or(s.err, err)
+	return n, err
+}
+
+func (s *source) head() []byte { return readUpTo(s, 0, s.size, headBytes) }
+
+// blame returns the error for a picture whose walk or decoding has ended with err.
+func (s *source) blame(err error) error {
+	switch {
+	case s.err != nil:
+		return fmt.Errorf("read the picture: %w", s.err)
+	case errors.Is(err, ErrTooManyPixels):
+		return err
+	}
+	return fmt.Errorf("%w: %v", ErrNotPicture, err)
+}
+
+// readUpTo returns at most limit of the bytes between from and end, and fewer after an error.
+func readUpTo(r io.ReaderAt, from, end, limit int64) []byte {
+	if from >= end {
+		return nil
+	}
+	b := make([]byte, min(end-from, limit))
+	n, _ := r.ReadAt(b, from) // Callers check the length.
+	return b[:n]
+}
+
+// cursor reads a source from its start. After the first error it gives only zeros, so that a
+// walk has to check err only once for each segment.
+type cursor struct {
+	in  *source
+	r   *bufio.Reader
+	at  int64
+	err error
+}
+
+func newCursor(in *source) *cursor {
+	return &cursor{in: in, r: bufio.NewReaderSize(io.NewSectionReader(in, 0, in.size), bufferBytes)}
+}
+
+// next returns n bytes, at most bufferBytes. They are valid until the next call.
+func (c *cursor) next(n int) []byte {
+	if c.err == nil {
+		var b []byte
+		if b, c.err = c.r.Peek(n); c.err == nil {
+			c.skip(int64(n))
+			return b
+		}
+	}
+	return make([]byte, n)
+}
+
+func (c *cursor) byte() byte { return c.next(1)[0] }
+
+func (c *cursor) skip(n int64) {
+	switch {
+	case c.err != nil:
+	case n < 0 || n > c.in.size-c.at:
+		c.err = io.ErrUnexpectedEOF
+	case n <= int64(c.r.Buffered()):
+		c.at += n
+		_, _ = c.r.Discard(int(n)) // They are in the buffer.
+	default:
+		c.at += n
+		c.r.Reset(io.NewSectionReader(c.in, c.at, c.in.size-c.at))
+	}
+}
+
+// skipPast goes to the byte after the next b.
+func (c *cursor) skipPast(b byte) {
+	for c.err == nil {
+		passed, err := c.r.ReadSlice(b)
+		c.at += int64(len(passed))
+		if err != bufio.ErrBufferFull {
+			c.err = err
+			return
+		}
+	}
+}
+
+// pieces is a file that is made of ranges of a source and of new bytes.
+type pieces struct {
+	list []piece
+	size int64
+}
+
+type piece struct {
+	from, to int64
+	text     []byte // if it is nil, the range is meant
+}
+
+func (p *pieces) keep(from, to int64) {
+	p.size += to - from
+	if n := len(p.list); n > 0 && p.list[n-1].text == nil && p.list[n-1].to == from {
+		p.list[n-1].to = to
+		return
+	}
+	p.list = append(p.list, piece{from: from, to: to})
+}
+
+func (p *pieces) add(text []byte) {
+	if len(text) > 0 {
+		p.size += int64(len(text))
+		p.list = append(p.list, piece{text: text})
+	}
+}
+
+func (p *pieces) join(other pieces) {
+	p.size += other.size
+	p.list = append(p.list, other.list...)
+}
+
+func (p *pieces) reader(in *source) io.Reader {
+	readers := make([]io.Reader, len(p.list))
+	for i, piece := range p.list {
+		if piece.text != nil {
+			readers[i] = bytes.NewReader(piece.text)
+		} else {
+			readers[i] = io.NewSectionReader(in, piece.from, piece.to-piece.from)
+		}
+	}
+	return io.MultiReader(readers...)
+}
+
+// hasAt reports whether b has text at the offset.
+func hasAt(b []byte, at int, text string) bool {
+	return len(b) >= at+len(text) && string(b[at:at+len(text)]) == text
+}

@@ -1,0 +1,101 @@
+package media
+
+import (
+	"image"
+	"math"
+)
+
+// thumbHash encodes a picture of at most 100 × 100 pixels as https://evanw.github.io/thumbhash/
+// describes: the strongest waves of its brightness, of two differences of colours, and of its
+// opacity. A test compares it with the results of the npm package thumbhash.
+func thumbHash(m *image.RGBA) []byte {
+	w, h := m.Rect.Dx(), m.Rect.Dy()
+	l, p, q, a := channels(m)
+	hasAlpha := !m.Opaque()
+	limit := 7.0
+	if hasAlpha {
+		limit = 5
+	}
+	long := float64(max(w, h))
+	lx, ly := max(1, round(limit*float64(w)/long)), max(1, round(limit*float64(h)/long))
+	all := []waves{transform(l, w, h, max(3, lx), max(3, ly)), transform(p, w, h, 3, 3), transform(q, w, h, 3, 3)}
+	first := round(63*all[0].mean) | round(31.5+31.5*all[1].mean)<<6 | round(31.5+31.5*all[2].mean)<<12 | round(31*all[0].scale)<<18
+	second := round(63*all[1].scale)<<3 | round(63*all[2].scale)<<9
+	if w > h {
+		second |= ly | 1<<15
+	} else {
+		second |= lx
+	}
+	hash := []byte{byte(first), byte(first >> 8), byte(first >> 16), byte(second), byte(second >> 8)}
+	if hasAlpha {
+		opacity := transform(a, w, h, 5, 5)
+		all = append(all, opacity)
+		hash[2] |= 1 << 7
+		hash = append(hash, byte(round(15*opacity.mean)|round(15*opacity.scale)<<4))
+	}
+	high := false
+	for _, channel := range all {
+		for _, strength := range channel.strengths {
+			if high {
+				hash[len(hash)-1] |= byte(round(15*strength)) << 4
+			} else {
+				hash = append(hash, byte(round(15*strength)))
+			}
+			high = !high
+		}
+	}
+	return hash
+}
+
+// channels returns brightness, yellow minus blue, red minus green, and opacity. Where m is
+// transparent, its average colour shows.
+func channels(m *image.RGBA) (l, p, q, a []float64) {
+	var sum [4]float64
+	for i, v := range m.Pix {
+		sum[i%4] += float64(v)
+	}
+	for px := m.Pix; len(px) >= 4; px = px[4:] {
+		alpha := float64(px[3]) / 255
+		over := func(i int) float64 { return sum[i]/max(sum[3], 1)*(1-alpha) + float64(px[i])/255 }
+		r, g, b := over(0), over(1), over(2)
+		l, p, q, a = append(l, (r+g+b)/3), append(p, (r+g)/2-b), append(q, r-g), append(a, alpha)
+	}
+	return l, p, q, a
+}
+
+// waves is a corner of the cosine transform of a channel.
+type waves struct {
+	mean, scale float64
+	strengths   []float64 // from 0 for -scale to 1 for scale
+}
+
+func transform(channel []float64, w, h, nx, ny int) (t waves) {
+	across := make([]float64, w)
+	for cy := range ny {
+		for cx := 0; cx*ny < nx*(ny-cy); cx++ {
+			for x := range across {
+				across[x] = math.Cos(math.Pi / float64(w) * float64(cx) * (float64(x) + 0.5))
+			}
+			f := 0.0
+			for y := range h {
+				down := math.Cos(math.Pi / float64(h) * float64(cy) * (float64(y) + 0.5))
+				for x := range across {
+					f += channel[x+y*w] * across[x] * down
+				}
+			}
+			if f /= float64(w * h); cx == 0 && cy == 0 {
+				t.mean = f
+			} else {
+				t.strengths, t.scale = append(t.strengths, f), max(t.scale, math.Abs(f))
+			}
+		}
+	}
+	if t.scale > 0 {
+		for i, f := range t.strengths {
+			t.strengths[i] = 0.5 + 0.5/t.scale*f
+		}
+	}
+	return t
+}
+
+func round(f float64) int { return int(math.Round(f)) }

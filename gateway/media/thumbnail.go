@@ -1,0 +1,195 @@
+package media
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/jpeg"
+	"image/png"
+	"slices"
+
+	"golang.org/x/image/draw"
+)
+
+const (
+	// MediumSide and SmallSide bound the width and the height of the thumbnails.
+	MediumSide = 1280
+	SmallSide  = 320
+	// blurSide bounds the pixels from which the placeholder is computed. It has 7 × 7 waves at most.
+	blurSide = 64
+
+	thumbnailQuality = 80
+	// A thumbnail is clearly smaller if it has at most this share of the bytes of what it replaces.
+	clearlySmallerPercent = 70
+	// maxThumbnailProfileBytes is enough for the profiles of phones and screens. Thumbnails of their
+	// pictures would be pale without them.
+	maxThumbnailProfileBytes = 8 << 10
+)
+
+// thumbnails returns the medium and the small thumbnail, one after the other.
+func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
+	medium := p.medium(first)
+	small := shrink(medium, medium.Rect, SmallSide)
+	info := PictureInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png", Animated: p.frames > 1}
+	if swapsSides(p.orientation) {
+		info.Width, info.Height = info.Height, info.Width
+	}
+	info.Blur = thumbHash(shrink(small, small.Rect, blurSide))
+	encode := encodePNG
+	if medium.Opaque() {
+		info.ThumbnailType, encode = "image/jpeg", encodeJPEG
+	}
+	profile := p.profile
+	if len(profile) > maxThumbnailProfileBytes || !hasAt(profile, 16, "RGB ") {
+		profile = nil
+	}
+	var all []byte
+	larger := info.Bytes
+	for _, t := range []struct {
+		pixels *image.RGBA
+		bytes  *int64
+	}{{medium, &info.MediumBytes}, {small, &info.SmallBytes}} {
+		if p.coarse && 8*max(t.pixels.Rect.Dx(), t.pixels.Rect.Dy()) > max(p.size.X, p.size.Y) {
+			continue // It would show the blocks.
+		}
+		file, err := encode(t.pixels, profile)
+		if err != nil {
+			return PictureInfo{}, nil, fmt.Errorf("encode a thumbnail: %w", err)
+		}
+		if size := int64(len(file)); size*100 <= larger*clearlySmallerPercent {
+			all, *t.bytes, larger = append(all, file...), size, size
+		}
+	}
+	return info, all, nil
+}
+
+func (p *plan) medium(first image.Image) *image.RGBA {
+	return turn(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide), p.orientation)
+}
+
+// thumbnailMemory returns the most that the thumbnails of a picture allocate.
+func thumbnailMemory(size image.Point) int64 {
+	const (
+		fixed = 4 << 20 // buffers of decoders and encoders, and the smallest pictures
+		// The medium thumbnail exists unturned and turned, and as a file in growing buffers.
+		perMediumPixel = 4 + 4 + 24
+	)
+	total := int64(fixed)
+	medium := fit(size, MediumSide)
+	for _, step := range []struct {
+		from image.Point
+		side int
+	}{{size, MediumSide}, {medium, SmallSide}} {
+		factor, averaged := boxes(step.from, step.side)
+		total += 4 * int64(averaged.X*averaged.Y+factor*step.from.X)
+		if to := fit(step.from, step.side); to != averaged {
+			total += 32 * int64(max(to.X*averaged.Y, to.Y*averaged.X)) // The scaler keeps four float64 a pixel.
+		}
+	}
+	return total + perMediumPixel*int64(medium.X*medium.Y)
+}
+
+// fit returns the size at which a picture fits in a square. It never enlarges.
+func fit(size image.Point, side int) image.Point {
+	long := max(size.X, size.Y)
+	if long <= side {
+		return size
+	}
+	return image.Pt(max(1, (size.X*side+long/2)/long), max(1, (size.Y*side+long/2)/long))
+}
+
+// boxes returns the side of the squares that shrink averages, and how many there are.
+func boxes(size image.Point, side int) (factor int, count image.Point) {
+	factor = max(1, max(size.X, size.Y)/side)
+	return factor, size.Add(image.Pt(factor-1, factor-1)).Div(factor)
+}
+
+// shrink returns an area of m at the size that fits in a square. It averages whole squares first,
+// because the scaler on its own needs far more memory and time for a photo (BenchmarkShrink).
+func shrink(m image.Image, area image.Rectangle, side int) *image.RGBA {
+	averaged := average(m, area, side)
+	size := fit(area.Size(), side)
+	if size == averaged.Rect.Size() {
+		return averaged
+	}
+	scaled := image.NewRGBA(image.Rectangle{Max: size})
+	draw.CatmullRom.Scale(scaled, scaled.Rect, averaged, averaged.Rect, draw.Src, nil)
+	return scaled
+}
+
+// average makes one pixel of each square. What m does not cover is transparent.
+func average(m image.Image, area image.Rectangle, side int) *image.RGBA {
+	width, height := area.Dx(), area.Dy()
+	factor, count := boxes(area.Size(), side)
+	out := image.NewRGBA(image.Rectangle{Max: count})
+	if factor == 1 {
+		draw.Draw(out, out.Rect, m, area.Min, draw.Src)
+		return out
+	}
+	strip := image.NewRGBA(image.Rect(0, 0, width, factor))
+	for y := range count.Y {
+		clear(strip.Pix)
+		draw.Draw(strip, strip.Rect, m, area.Min.Add(image.Pt(0, y*factor)), draw.Src)
+		rows := min(factor, height-y*factor)
+		for x := range count.X {
+			columns := min(factor, width-x*factor)
+			var r, g, b, a uint32
+			for row := range rows {
+				for px := strip.Pix[row*strip.Stride+4*x*factor:][:4*columns]; len(px) >= 4; px = px[4:] {
+					r, g, b, a = r+uint32(px[0]), g+uint32(px[1]), b+uint32(px[2]), a+uint32(px[3])
+				}
+			}
+			n, px := uint32(rows*columns), out.Pix[y*out.Stride+4*x:][:4]
+			px[0], px[1], px[2], px[3] = byte((r+n/2)/n), byte((g+n/2)/n), byte((b+n/2)/n), byte((a+n/2)/n)
+		}
+	}
+	return out
+}
+
+func swapsSides(orientation int) bool { return orientation >= 5 }
+
+// turn returns m as it is shown with an orientation of Exif.
+func turn(m *image.RGBA, orientation int) *image.RGBA {
+	if orientation <= 1 {
+		return m
+	}
+	width, height := m.Rect.Dx(), m.Rect.Dy()
+	if swapsSides(orientation) {
+		width, height = height, width
+	}
+	mirrored := slices.Contains([]int{2, 3, 6, 7}, orientation)
+	flipped := slices.Contains([]int{3, 4, 7, 8}, orientation)
+	out := image.NewRGBA(image.Rect(0, 0, width, height))
+	for y := range height {
+		for x := range width {
+			u, v := x, y
+			if mirrored {
+				u = width - 1 - x
+			}
+			if flipped {
+				v = height - 1 - y
+			}
+			if swapsSides(orientation) {
+				u, v = v, u
+			}
+			out.SetRGBA(x, y, m.RGBAAt(u, v))
+		}
+	}
+	return out
+}
+
+func encodeJPEG(m *image.RGBA, profile []byte) ([]byte, error) {
+	var file bytes.Buffer
+	if err := jpeg.Encode(&file, m, &jpeg.Options{Quality: thumbnailQuality}); err != nil || profile == nil {
+		return file.Bytes(), err
+	}
+	return slices.Insert(file.Bytes(), 2, jpegSegment(markProfile, []byte(profilePrefix+onlyPart), profile)...), nil
+}
+
+func encodePNG(m *image.RGBA, profile []byte) ([]byte, error) {
+	var file bytes.Buffer
+	if err := png.Encode(&file, m); err != nil {
+		return nil, err
+	}
+	return slices.Insert(file.Bytes(), pngHeadBytes, pngProfile(profile)...), nil
+}
