@@ -61,7 +61,7 @@ bench:    ## where each microsecond of a message goes
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo
 	node web/test/bench.mjs
-	$(GO) test ./gateway/... ./actors/... ./storage -run '^$$' -bench . -benchmem
+	$(GO) test ./gateway/... ./actors/... ./storage/... -run '^$$' -bench . -benchmem
 
 generate: ## generated code, from the .proto files; and what /docs says of each method, from its handler
 	cd tools && $(GO) run ./generate -root ..
