@@ -17,6 +17,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/certs"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
 	"kith/gateway/signin"
@@ -53,6 +54,8 @@ type Config struct {
 	Operator Operator `koanf:"operator"`
 	// Storage has the sizes of the store.
 	Storage Storage `koanf:"storage"`
+	// Files says where pictures, voice, films and documents are stored.
+	Files files.Config `koanf:"files"`
 	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
 	// It does not exist if the file has other tenants.
 	Tenants map[string]Tenant `koanf:"tenants"`
@@ -187,6 +190,8 @@ type Tenant struct {
 	Terms string `koanf:"terms"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `koanf:"webhook"`
+	// Scanner looks at each file before others can fetch it. Default: none.
+	Scanner files.Scanner `koanf:"scanner"`
 }
 
 // KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.
@@ -232,6 +237,7 @@ func Default() Config {
 		MaxUnauthenticated:       3000,
 
 		HTTP:            httpapi.DefaultConfig(),
+		Files:           files.DefaultConfig(),
 		Log:             Log{Level: slog.LevelInfo, Format: "text"},
 		ShutdownTimeout: 10 * time.Second,
 	}

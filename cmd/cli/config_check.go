@@ -72,6 +72,8 @@ func (c Config) Validate() error {
 	k.number("max_connections_per_address", int64(c.MaxConnectionsPerAddress), 1, 1_000_000)
 	k.number("max_unauthenticated", int64(c.MaxUnauthenticated), 1, 1_000_000)
 	k.lines("http.", c.HTTP.Validate())
+	k.lines("files.", c.Files.Validate())
+	k.lines("files.s3.", c.Files.S3.Validate())
 	for _, origin := range c.Origins {
 		if !httpapi.ValidOrigin(origin) {
 			k.refuse("origins has %q; it must be \"*\" or scheme://host, with a port if that is not the default, and without a path", origin)
@@ -148,6 +150,7 @@ func (c Config) checkTenants(k *checker) {
 		k.lines(key+".policy: ", t.Policy.Validate())
 		t.checkAccounts(k, key)
 		k.lines(key+".webhook.", t.Webhook.Validate())
+		k.lines(key+".scanner.", t.Scanner.Validate())
 	}
 }
 

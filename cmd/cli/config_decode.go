@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/feature/files"
 	"kith/actors/feature/webhooks"
 )
 
@@ -117,6 +118,7 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 		checked, required := t.Webhook.Checks()
 		webhooks.Checked.Set(&t.Policy, checked)
 		webhooks.CheckRequired.Set(&t.Policy, required)
+		files.Scanned.Set(&t.Policy, t.Scanner.URL != "")
 		tenants[name] = t
 	}
 	dst.Set(reflect.ValueOf(tenants))

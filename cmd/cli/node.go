@@ -26,6 +26,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/console"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/limit"
 	"kith/gateway/monitor"
@@ -48,6 +49,7 @@ type node struct {
 	socket     *socket.Server
 	door       *httpapi.Door
 	desk       *signin.Desk
+	depot      *files.Depot
 	internal   *httpapi.Internal
 	console    *console.Console
 	logged     *monitor.Log
@@ -130,14 +132,15 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err != nil {
 		return nil, err
 	}
-	if n.backups, err = config.backupDir(); err != nil {
+	n.backups, err = config.backupDir()
+	if err = errors.Join(err, n.openDepot(registry)); err != nil {
 		return nil, err
 	}
 	n.purger = newPurger(config, n.db, log)
 	n.erased = &erasureList{webhooks: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
-		Followers:  map[string]host.Follower{outbound.Follower: n.outbound},
+		Followers:  n.followers(),
 		ClockRight: clockRight, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
 		Brief: registry.Brief, Restored: n.restoredAt(),
 		Fatal: n.fatal,
@@ -152,6 +155,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	}
 	if err != nil {
 		n.outbound.Stop(context.Background())
+		n.depot.Stop()
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
 	deliver()
@@ -204,7 +208,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: n.host, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
-		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry),
+		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot,
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)
@@ -215,6 +219,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if err := n.outbound.Serve(n.host); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
+	n.depot.Serve(n.host, n.scannerLink)
 	n.host.Register(n.metrics)
 	n.metrics.MustRegister(n.db.Collector(), n.purger.collector())
 	socket, err := n.config.operatorSocket()
@@ -301,6 +306,7 @@ func (n *node) checks() []httpapi.Check {
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
+		{Name: "files", Warns: true, Ready: n.depot.Warning},
 		{Name: "codes", Warns: true, Ready: n.desk.Warning},
 	}
 }
@@ -401,6 +407,7 @@ func (n *node) stop(ctx context.Context) error {
 	close(n.draining)
 	doors, cancel := context.WithTimeout(ctx, n.config.ShutdownTimeout-min(keptForEnd, n.config.ShutdownTimeout/2))
 	defer cancel()
+	n.depot.Stop()
 	sockets := make(chan error, 1)
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
@@ -453,7 +460,7 @@ func (c Config) otherFiles() (n int) {
 			n += t.SignIn.Connections()
 		}
 	}
-	return n + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
+	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
 }
 
 // policies returns the policy of each tenant, with its terms, and its webhook.

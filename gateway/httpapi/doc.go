@@ -21,6 +21,9 @@
 // counts them by address, also for IPv6, and keeps working when the process runs out of
 // file descriptors.
 //
+// Files are not methods. They come by tus (uploads.go) and leave with ranges (downloads.go), also for
+// players that have a link instead of a token (links.go).
+//
 // The Door also serves the files of the web client (page.go), with a content security policy
 // that allows connections only to this server.
 //

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"crypto/cipher"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,10 +17,11 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/gateway/files"
 	"kith/gateway/limit"
 )
 
-// Deps are the dependencies of a Door. All of them but the last three are required.
+// Deps are the dependencies of a Door. All of them but the last four are required.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter Submitter
@@ -32,9 +34,10 @@ type Deps struct {
 	Now       func() time.Time                        // for the request limits
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
-	Page      fs.FS    // the files of the web client, by path; nil: there is none
-	Exporter  Exporter // nil: people cannot download their data
-	Docs      Docs     // nil: there is no documentation
+	Page      fs.FS        // the files of the web client, by path; nil: there is none
+	Exporter  Exporter     // nil: people cannot download their data
+	Docs      Docs         // nil: there is no documentation
+	Depot     *files.Depot // nil: there are no files
 }
 
 // A Door is the HTTP server of the API.
@@ -56,6 +59,8 @@ type Door struct {
 	metrics       *metrics
 	routes        map[string]*route // by path
 	exports       exports
+	depot         *files.Depot
+	links         cipher.AEAD
 	leads         sync.Map // *route by path; see Lead
 	docs          Docs
 	documents     sync.Map // *route by path; see documenting
@@ -85,6 +90,13 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	d.addRoutes()
 	if deps.Exporter != nil {
 		d.addExport(deps.Exporter)
+	}
+	if d.depot = deps.Depot; d.depot != nil {
+		if d.links, err = newLinkCipher(); err != nil {
+			return nil, err
+		}
+		d.addUploads()
+		d.addDownloads()
 	}
 	if deps.Page != nil {
 		if err := d.addFiles(deps.Page); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/auth"
 )
 
@@ -23,6 +24,16 @@ type exchange struct {
 	body    []byte          // set by received; reused for other requests, so do not keep it
 	allowed func() *problem // checks a server key again; nil: there is none
 	begun   bool            // its command may have taken effect
+	place   *pb.FilePlace   // set by linked
+}
+
+// field returns a header field of the request.
+func (x *exchange) field(name string) string { return string(x.ctx.Request.Header.Peek(name)) }
+
+// last returns the last part of the request's path.
+func (x *exchange) last() string {
+	path := string(x.ctx.URI().PathOriginal())
+	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
 // broken returns the problem for a request that failed because of a bug.
@@ -121,10 +132,12 @@ func (d *Door) shared(next step) step {
 			return next(x)
 		}
 		h.Set(fasthttp.HeaderAccessControlAllowOrigin, origin)
-		h.Set(fasthttp.HeaderAccessControlExposeHeaders, "Retry-After, WWW-Authenticate")
+		h.Set(fasthttp.HeaderAccessControlExposeHeaders, "Retry-After, WWW-Authenticate, Location, Content-Range, Content-Disposition, "+
+			"Tus-Resumable, Tus-Version, Tus-Extension, Upload-Offset, Upload-Length, Upload-Expires")
 		if x.ctx.IsOptions() {
-			h.Set(fasthttp.HeaderAccessControlAllowMethods, "GET, POST")
-			h.Set(fasthttp.HeaderAccessControlAllowHeaders, "Authorization, Content-Type, Idempotency-Key")
+			h.Set(fasthttp.HeaderAccessControlAllowMethods, "GET, HEAD, POST, PATCH, DELETE")
+			h.Set(fasthttp.HeaderAccessControlAllowHeaders, "Authorization, Content-Type, Idempotency-Key, Range, X-HTTP-Method-Override, X-Request-ID, "+
+				"Tus-Resumable, Upload-Offset, Upload-Length, Upload-Metadata, Upload-Checksum")
 			h.Set(fasthttp.HeaderAccessControlMaxAge, corsMaxAge)
 		}
 		return next(x)
@@ -137,6 +150,9 @@ func (d *Door) shared(next step) step {
 func (d *Door) routed(x *exchange) *problem {
 	path := string(x.ctx.URI().PathOriginal())
 	r := d.routes[path]
+	if above := d.routes[path[:strings.LastIndexByte(path, '/')+1]]; r == nil && above != nil && above.below {
+		r = above
+	}
 	if r == nil {
 		r = d.leading(path)
 	}
@@ -153,6 +169,9 @@ func (d *Door) routed(x *exchange) *problem {
 		return r.serve(x)
 	case method == fasthttp.MethodOptions:
 		x.ctx.Response.Header.Set(fasthttp.HeaderAllow, r.allow())
+		for _, field := range r.options {
+			x.ctx.Response.Header.Set(field[0], field[1])
+		}
 		x.ctx.SetStatusCode(fasthttp.StatusNoContent)
 		return nil
 	}

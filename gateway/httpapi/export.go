@@ -113,22 +113,11 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 		d.exports.end(user, time.Time{})
 		return refusal(entity.Public(err))
 	}
-	// The device may be signed out meanwhile.
-	signOuts, again := d.signOuts(x.caller), &exchange{route: x.route, caller: x.caller, lease: x.lease}
-	allowed := func() error {
-		if d.signOuts(x.caller) == signOuts {
-			return nil
-		}
-		signOuts = d.signOuts(x.caller)
-		if p := d.register(again); p != nil {
-			return fmt.Errorf("the device was signed out: %s", p.Detail)
-		}
-		return nil
-	}
+	allowed := d.stillAllowed(x)
 	language := languageOf(string(x.ctx.Request.Header.Peek(fasthttp.HeaderAcceptLanguage)))
 	stream(x.ctx, func(to io.Writer) error {
 		defer func() { d.exports.end(user, time.Now()) }()
-		return exporter.Export(to, again.caller, language, allowed)
+		return exporter.Export(to, x.caller, language, allowed)
 	}, d.panicked)
 	return nil
 }

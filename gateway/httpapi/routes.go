@@ -20,6 +20,8 @@ type route struct {
 	name    string   // in metrics and logs
 	verbs   []string // the allowed HTTP methods, besides OPTIONS
 	serve   step
+	below   bool        // it also has the paths with one more part
+	options [][2]string // header fields of the response to OPTIONS
 	latency prometheus.Observer
 
 	method    *entity.Method               // nil for a page

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/limit"
 )
 
@@ -30,6 +31,9 @@ type Visit struct {
 func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 	if err := x.route.method.Admits(x.caller); err != nil {
 		return nil, refusal(err)
+	}
+	if file, ok := req.(*pb.LinkFileRequest); ok && d.depot != nil {
+		return d.link(x, file)
 	}
 	v := &Visit{Caller: x.caller, From: d.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
 	reply, err := d.desk.Answer(v, req)

@@ -13,7 +13,7 @@ import (
 const (
 	// MaxS3Readers bounds the readers of an S3 store that are open at once. One more waits for a
 	// few seconds, and then fails.
-	MaxS3Readers = 96
+	MaxS3Readers = 256
 	// maxS3Writers bounds its other requests. They have connections of their own, so that slow
 	// downloads cannot hold up uploads and deletions.
 	maxS3Writers = 32

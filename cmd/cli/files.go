@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/gateway/files"
+	"kith/gateway/outbound"
+	"kith/gateway/socket"
+	"kith/storage/objects"
+)
+
+const (
+	// filesFolder, in the data folder, has objectsFolder and uploadsFolder.
+	filesFolder   = "files"
+	objectsFolder = "objects"
+	uploadsFolder = "uploads"
+)
+
+// filesDir returns the folder for files.
+func (c Config) filesDir() string { return cmp.Or(c.Files.Dir, filepath.Join(c.DataDir, filesFolder)) }
+
+// objects returns the store with the bytes of files.
+func (c Config) objects() (objects.Store, error) {
+	if c.Files.S3.Set() {
+		return objects.S3(c.Files.S3)
+	}
+	return objects.Folder(filepath.Join(c.filesDir(), objectsFolder))
+}
+
+// maxTransfers leaves half of the connections for HTTP to calls. With S3 it is no more than can read at
+// once, so that the depot shares these places fairly.
+func (c Config) maxTransfers() int {
+	most := max(1, min(c.Files.MaxTransfers, c.HTTP.MaxConns/2))
+	if c.Files.S3.Set() {
+		return min(most, objects.MaxS3Readers)
+	}
+	return most
+}
+
+// depotFiles returns how many file descriptors the depot may need.
+func (c Config) depotFiles() int {
+	if c.Files.S3.Set() {
+		return files.Descriptors(c.maxTransfers()) + objects.MaxS3Connections
+	}
+	return files.Descriptors(c.maxTransfers())
+}
+
+// openDepot creates the part that moves the bytes of files.
+func (n *node) openDepot(registry *entity.Registry) error {
+	store, err := n.config.objects()
+	if err != nil {
+		return fmt.Errorf("the store of files: %w", err)
+	}
+	scanners := map[string]files.Scanner{}
+	for name, t := range n.config.Tenants {
+		if t.Scanner.URL != "" {
+			scanners[name] = t.Scanner
+		}
+	}
+	n.depot, err = files.New(files.Deps{
+		Registry: registry, Store: store, Dir: filepath.Join(n.config.filesDir(), uploadsFolder), MaxTransfers: n.config.maxTransfers(),
+		KeepFree: 2 * uint64(n.config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
+		Scanners: scanners, Post: n.outbound.Post, Log: n.log, Metrics: n.metrics,
+	})
+	return err
+}
+
+// followers returns all followers of the journal, by name.
+func (n *node) followers() map[string]host.Follower {
+	all := map[string]host.Follower{outbound.Follower: n.outbound}
+	for name, f := range n.depot.Followers() {
+		all[name] = f
+	}
+	return all
+}
+
+// scannerLink returns the address at which a scanner can fetch a file.
+func (n *node) scannerLink(owner entity.Caller, ref string) string {
+	select {
+	case <-n.socket.Started(): // The port may be known only then.
+	case <-n.draining:
+		return ""
+	}
+	listens := n.config
+	listens.Listen.HTTP = n.socket.Addr(socket.HTTP).String()
+	return listens.pageURL() + n.door.ScannerLink(owner, ref)
+}

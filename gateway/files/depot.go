@@ -1,0 +1,187 @@
+// Package files moves the bytes of files: from a client to a folder or a bucket, and back. It decides
+// nothing and remembers nothing: the feature files says who may do what, and where each upload stands.
+//
+//	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
+//	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
+//	followers  delete discarded objects; ask a tenant's scanner           (followers.go)
+//
+// An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
+// Package httpapi speaks tus and HTTP ranges for it.
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/gateway/media"
+	"kith/gateway/outbound"
+	"kith/storage/objects"
+)
+
+// A Node runs calls. host.Host is one.
+type Node interface {
+	Await(c *entity.Call) (proto.Message, error)
+	Tenant(name string) (entity.Tenant, bool)
+}
+
+// Deps are the dependencies of a Depot.
+type Deps struct {
+	Registry     *entity.Registry
+	Store        objects.Store
+	Dir          string // for unfinished uploads
+	KeepFree     uint64 // bytes of its disk that uploads leave to messages
+	MaxTransfers int
+	Scanners     map[string]Scanner // by the name of their tenant
+	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
+	Log          *slog.Logger
+	Metrics      prometheus.Registerer
+}
+
+// A Depot receives, stores and returns files.
+type Depot struct {
+	Deps
+	cleaner   media.Cleaner
+	metrics   *metrics
+	transfers transfers
+	locks     locks
+
+	ctx     context.Context // ends with Stop
+	stop    context.CancelFunc
+	chores  sync.WaitGroup
+	serving chan struct{} // closed when node and link are set
+	node    Node
+	link    func(owner entity.Caller, ref string) string
+
+	failure atomic.Pointer[error] // of the last use of the store
+}
+
+// New returns a Depot. It does nothing before Serve.
+func New(deps Deps) (*Depot, error) {
+	if err := os.MkdirAll(deps.Dir, 0o700); err != nil {
+		return nil, fmt.Errorf("create the folder for uploads: %w", err)
+	}
+	m, err := newMetrics(deps.Metrics)
+	if err != nil {
+		return nil, err
+	}
+	d := &Depot{Deps: deps, metrics: m, serving: make(chan struct{})}
+	d.transfers = transfers{most: deps.MaxTransfers, metrics: m}
+	d.ctx, d.stop = context.WithCancel(context.Background())
+	return d, nil
+}
+
+// Serve begins the work. link returns the address at which a scanner can fetch a file.
+func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) string) {
+	d.node, d.link = node, link
+	close(d.serving)
+	d.chores.Go(d.tidy) // Until Stop.
+}
+
+// Stop interrupts all transfers, which clients can resume, and waits for the followers.
+func (d *Depot) Stop() {
+	d.locks.mu.Lock() // No chore begins meanwhile.
+	d.stop()
+	d.locks.mu.Unlock()
+	d.chores.Wait()
+}
+
+// Warning returns an error if the last use of the store has failed.
+func (d *Depot) Warning() error {
+	if err := d.failure.Load(); err != nil {
+		return fmt.Errorf("files cannot be stored or read: %w", *err)
+	}
+	return nil
+}
+
+// call runs a method that may be internal.
+func call[Resp proto.Message](d *Depot, who entity.Caller, req proto.Message) (resp Resp, err error) {
+	c, refused := d.Registry.OwnCall(who, req)
+	if refused != nil {
+		return resp, refused
+	}
+	return await[Resp](d, c)
+}
+
+func await[Resp proto.Message](d *Depot, c *entity.Call) (resp Resp, err error) {
+	reply, err := d.node.Await(c)
+	resp, _ = reply.(Resp)
+	return resp, err
+}
+
+// Name returns the name of an object in the store.
+func Name(t entity.Tenant, object string) string { return fmt.Sprintf("%d/%s", t, object) }
+
+// partial returns the path of an unfinished upload.
+func (d *Depot) partial(name string) string {
+	return filepath.Join(d.Dir, strings.Replace(name, "/", "-", 1))
+}
+
+// stored notes the result of a use of the store, and returns what a client may know of it. The log says
+// only when the store begins to fail and when it works again.
+func (d *Depot) stored(err error) error {
+	switch {
+	case err == nil:
+		if d.failure.Swap(nil) != nil {
+			d.Log.Info("the store of files works again")
+		}
+		return nil
+	case d.ctx.Err() != nil:
+		return errStopping
+	case isFull(err):
+		return d.metrics.problem(diskFull, ErrDiskFull)
+	}
+	if d.failure.Swap(&err) == nil {
+		d.Log.Error("the store of files fails; uploads and deletions wait", "error", err)
+	}
+	return d.metrics.problem(storeDown, entity.Errorf(entity.Overloaded, "files cannot be stored or read just now; try again later"))
+}
+
+var errStopping = entity.Errorf(entity.Overloaded, "the server is stopping; try again")
+
+const (
+	// tidyEvery is how often the folder of uploads is searched for leftovers.
+	tidyEvery = time.Hour
+	// leftAfter is the age of such a leftover. A day more than the longest upload_life.
+	leftAfter = 8 * 24 * time.Hour
+)
+
+// tidy deletes uploads that no row names any more, because the store was restored, or the server stopped
+// just after their end.
+func (d *Depot) tidy() {
+	for {
+		all, err := os.ReadDir(d.Dir)
+		for _, e := range all {
+			if info, gone := e.Info(); gone == nil && time.Since(info.ModTime()) > leftAfter {
+				err = errors.Join(err, remove(filepath.Join(d.Dir, e.Name())))
+			}
+		}
+		if err != nil {
+			d.Log.Warn("old uploads cannot be deleted", "error", err)
+		}
+		select {
+		case <-d.ctx.Done():
+			return
+		case <-time.After(tidyEvery):
+		}
+	}
+}
+
+// remove deletes a file, if there is one.
+func remove(path string) error {
+	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}

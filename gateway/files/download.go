@@ -1,0 +1,132 @@
+package files
+
+import (
+	"errors"
+	"io"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/storage/objects"
+)
+
+// askEvery is how often a download asks whether it may go on. Half a second, so that whoever is removed
+// gets nothing a second later.
+const askEvery = 500 * time.Millisecond
+
+// A Size selects a picture or one of its thumbnails.
+type Size uint8
+
+// If a picture is too small to have a thumbnail, the next larger size takes its place.
+const (
+	Whole  Size = iota
+	Medium      // fits into 1280 pixels
+	Small       // fits into 320 pixels
+)
+
+// A File is one that somebody may fetch.
+type File struct {
+	Kind  pb.FileFacts_Kind
+	Mime  string
+	Name  string // may be empty
+	Bytes int64
+
+	depot  *Depot
+	who    entity.Caller
+	place  *pb.FilePlace
+	object string
+	offset int64 // in the object
+}
+
+// Find returns a file, or why the caller cannot fetch it.
+func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
+	f := &File{depot: d, who: who, place: place}
+	found, err := f.locate()
+	if err != nil {
+		return nil, err
+	}
+	facts := found.Facts
+	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), found.Object
+	switch {
+	case size == Small && facts.SmallBytes > 0:
+		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.SmallBytes), int64(facts.Bytes+facts.MediumBytes)
+	case size != Whole && facts.MediumBytes > 0:
+		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.MediumBytes), int64(facts.Bytes)
+	}
+	return f, nil
+}
+
+func (f *File) locate() (*pb.LocateFileResponse, error) {
+	if f.depot.ctx.Err() != nil {
+		return nil, errStopping
+	}
+	return call[*pb.LocateFileResponse](f.depot, f.who, &pb.LocateFileRequest{File: f.place})
+}
+
+// Open returns a range of the file. allowed is called whenever the right to the file is checked again.
+func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) {
+	end, err := f.depot.transfers.begin(f.who)
+	if err != nil {
+		return nil, err
+	}
+	body, err := f.open(from, bytes)
+	if err != nil {
+		end()
+		return nil, err
+	}
+	return &Download{file: f, body: body, allowed: allowed, asked: time.Now(), end: end}, nil
+}
+
+func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
+	d := f.depot
+	for {
+		body, err := d.Store.Open(d.ctx, Name(f.who.Tenant, f.object), f.offset+from, bytes)
+		if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) {
+			return body, d.stored(err)
+		}
+		found, refused := f.locate()
+		switch {
+		case refused != nil:
+			return nil, refused
+		case found.Object == f.object:
+			return nil, d.metrics.problem(objectLost, entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again"))
+		}
+		f.object = found.Object // An equal one has just taken its place.
+	}
+}
+
+// A Download has bytes of a file for as long as its reader may have them. It must be closed.
+type Download struct {
+	file    *File
+	body    io.ReadCloser
+	allowed func() error
+	asked   time.Time
+	end     func()
+}
+
+// Read implements io.Reader.
+func (r *Download) Read(b []byte) (int, error) {
+	if time.Since(r.asked) >= askEvery {
+		r.asked = time.Now()
+		_, err := r.file.locate()
+		if err = errors.Join(err, r.allowed()); err != nil {
+			return 0, err
+		}
+	}
+	n, err := r.body.Read(b)
+	r.file.depot.metrics.sent.Add(float64(n))
+	return n, err
+}
+
+// WriteTo implements io.WriterTo, with a buffer that is larger than that of most callers.
+func (r *Download) WriteTo(w io.Writer) (int64, error) {
+	buffer := buffers.Get().(*[bufferBytes]byte)
+	defer buffers.Put(buffer)
+	return io.CopyBuffer(struct{ io.Writer }{w}, struct{ io.Reader }{r}, buffer[:])
+}
+
+// Close implements io.Closer.
+func (r *Download) Close() error {
+	r.end()
+	return r.body.Close()
+}

@@ -1,0 +1,138 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"syscall"
+	"time"
+
+	"kith/actors/entity"
+	"kith/gateway/limit"
+)
+
+// Refusals that have a status of their own in HTTP.
+var (
+	ErrLocked   = entity.Errorf(entity.Conflict, "the server is still busy with this upload; try again in a moment")
+	ErrChecksum = entity.Errorf(entity.Invalid, "these bytes do not match their checksum; send them again")
+	ErrStalled  = entity.Errorf(entity.Expired, "the bytes came too slowly; ask for the offset and go on from there")
+	ErrDiskFull = entity.Errorf(entity.Overloaded, "the server has no room for files just now; try again later")
+)
+
+const (
+	// bufferBytes is the memory of one transfer.
+	bufferBytes = 64 << 10
+	// transfersEach bounds the transfers of one person. 32: behind a proxy a browser asks for a whole
+	// screen of thumbnails at once.
+	transfersEach = 32
+	// transfersEachBusy applies while half of all places are taken, so that a few people cannot take the rest.
+	transfersEachBusy = 2
+	// lockWait is how long a request waits for another one of the same upload to end.
+	lockWait = 5 * time.Second
+)
+
+// Descriptors returns how many files a Depot has open at most: each transfer its upload, and what is made of it.
+func Descriptors(transfers int) int { return 2*transfers + 2*maxChores }
+
+var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
+
+// transfers counts the uploads and downloads in progress.
+type transfers struct {
+	most    int
+	metrics *metrics
+
+	mu  sync.Mutex // guards the fields below
+	all int
+	of  map[limit.User]int
+}
+
+// begin takes a place until end is called.
+func (t *transfers) begin(who entity.Caller) (end func(), err error) {
+	user := limit.User{Tenant: who.Tenant, Number: who.Number}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch own := t.of[user]; {
+	case t.all >= t.most:
+		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
+	case own >= transfersEach || own >= transfersEachBusy && t.all >= t.most/2:
+		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
+	case t.of == nil:
+		t.of = map[limit.User]int{}
+	}
+	t.all++
+	t.of[user]++
+	t.metrics.transfers.Inc()
+	return sync.OnceFunc(func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.all--
+		if t.of[user]--; t.of[user] == 0 {
+			delete(t.of, user)
+		}
+		t.metrics.transfers.Dec()
+	}), nil
+}
+
+// locks let only one request work on an object. A later one interrupts the earlier one, whose connection
+// has probably broken without anybody noticing.
+type locks struct {
+	mu   sync.Mutex // guards held
+	held map[string]*lock
+}
+
+type lock struct {
+	interrupt context.CancelFunc
+	released  chan struct{}
+}
+
+// take waits for a lock. The context that it returns ends when somebody else wants it.
+func (l *locks) take(ctx context.Context, name string) (wanted context.Context, release func(), err error) {
+	late := time.NewTimer(lockWait)
+	defer late.Stop()
+	wanted, interrupt := context.WithCancel(ctx)
+	mine := &lock{interrupt, make(chan struct{})}
+	for other := l.claim(name, mine); other != nil; other = l.claim(name, mine) {
+		other.interrupt()
+		select {
+		case <-other.released:
+		case <-late.C:
+			interrupt()
+			return nil, nil, ErrLocked
+		}
+	}
+	return wanted, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.held, name)
+		interrupt()
+		close(mine.released)
+	}, nil
+}
+
+// claim takes a lock, or returns who has it.
+func (l *locks) claim(name string, mine *lock) *lock {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if other := l.held[name]; other != nil {
+		return other
+	}
+	if l.held == nil {
+		l.held = map[string]*lock{}
+	}
+	l.held[name] = mine
+	return nil
+}
+
+// requireRoom returns an error if so many more bytes would leave too little of the disk to messages.
+func (d *Depot) requireRoom(bytes uint64) error {
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(d.Dir, &disk); err != nil {
+		return d.stored(err)
+	}
+	if free := disk.Bavail * uint64(disk.Bsize); free < d.KeepFree || free-d.KeepFree < bytes {
+		return d.metrics.problem(diskFull, ErrDiskFull)
+	}
+	return nil
+}
+
+func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

@@ -1,0 +1,159 @@
+package httpapi
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"strconv"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/files"
+)
+
+const (
+	filesPath = methodPath + "files/"
+	// fileRules is the method whose rules apply to downloads.
+	fileRules = "Files.Link"
+	// filePolicy keeps a file from doing anything as a page of this origin, whatever a browser takes it for.
+	filePolicy = "sandbox; default-src 'none'; media-src 'self'; img-src 'self'"
+)
+
+// addDownloads adds the route of all files.
+func (d *Door) addDownloads() {
+	r := d.addRoute(filesPath, "file", d.linked(d.authenticated(d.limited(d.registered(d.fetch)))), fasthttp.MethodGet, fasthttp.MethodHead)
+	r.method, r.below = d.registry.ByName(fileRules), true
+}
+
+// placed returns the file that the address of a request names.
+func (x *exchange) placed() (*pb.FilePlace, *problem) {
+	query := x.ctx.QueryArgs()
+	place := &pb.FilePlace{Ref: x.last(), UserId: string(query.Peek("user_id"))}
+	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq} {
+		var err error
+		if *to, err = strconv.ParseUint(string(query.Peek(name)), 10, 64); err != nil && query.Has(name) {
+			return nil, refuse(entity.Invalid, "%s must be a number", name)
+		}
+	}
+	if place.UserId != "" && !entity.ValidUserID(place.UserId) {
+		return nil, refuse(entity.Invalid, "%s", entity.UserIDRule)
+	}
+	return place, nil
+}
+
+// fetch answers with a file, or a range of it.
+func (d *Door) fetch(x *exchange) *problem {
+	size, ok := map[string]files.Size{"": files.Whole, "medium": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
+	if !ok {
+		return refuse(entity.Invalid, "size must be small or medium")
+	}
+	f, err := d.depot.Find(x.caller, x.place, size)
+	if err != nil {
+		return fileRefusal(err)
+	}
+	from, length, p := x.ranged(f.Bytes)
+	if p != nil {
+		return p
+	}
+	if x.ctx.IsHead() {
+		x.ctx.Response.Header.SetContentLength(int(length))
+	} else {
+		body, err := f.Open(from, length, d.stillAllowed(x))
+		if err != nil {
+			return fileRefusal(err)
+		}
+		x.ctx.SetBodyStream(&outflow{Download: body, conn: x.ctx.Conn().(*conn)}, int(length))
+	}
+	if x.ctx.Response.StatusCode() == fasthttp.StatusPartialContent {
+		x.ctx.Response.Header.SetContentRange(int(from), int(from+length-1), int(f.Bytes))
+	}
+	x.label(f, size)
+	return nil
+}
+
+// ranged returns the part of a file that a request wants. Several ranges get the whole file.
+func (x *exchange) ranged(bytesInAll int64) (from, length int64, p *problem) {
+	field := x.ctx.Request.Header.Peek(fasthttp.HeaderRange)
+	if !bytes.HasPrefix(field, []byte("bytes=")) || bytes.ContainsRune(field, ',') {
+		return 0, bytesInAll, nil
+	}
+	first, last, err := fasthttp.ParseByteRange(field, int(bytesInAll))
+	if err != nil || first > last {
+		x.ctx.Response.Header.Set(fasthttp.HeaderContentRange, fmt.Sprintf("bytes */%d", bytesInAll))
+		return 0, 0, newProblem(fasthttp.StatusRequestedRangeNotSatisfiable, entity.Invalid.String(), "this range is not within the file")
+	}
+	x.ctx.SetStatusCode(fasthttp.StatusPartialContent)
+	return int64(first), int64(last - first + 1), nil
+}
+
+// label says what a file is. Browsers show only pictures, sounds and films, and store none: a cached
+// file would outlast its message.
+func (x *exchange) label(f *files.File, size files.Size) {
+	h := &x.ctx.Response.Header
+	disposition, name := "inline", map[string]string{}
+	if f.Kind == pb.FileFacts_DOCUMENT || x.ctx.QueryArgs().Has("download") {
+		disposition = "attachment"
+	}
+	if f.Name != "" && size == files.Whole {
+		name["filename"] = f.Name
+	}
+	h.SetContentType(f.Mime)
+	h.Set(fasthttp.HeaderContentDisposition, mime.FormatMediaType(disposition, name))
+	h.Set(fasthttp.HeaderAcceptRanges, "bytes")
+	h.Set(fasthttp.HeaderETag, fmt.Sprintf(`"%s-%d"`, x.place.Ref, size)) // A file never changes. Browsers resume only with this.
+	h.Set(fasthttp.HeaderContentSecurityPolicy, filePolicy)
+	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
+}
+
+// stillAllowed returns a function that fails once the caller's device was signed out, or their key revoked.
+// It may be called after the handler has returned.
+func (d *Door) stillAllowed(x *exchange) func() error {
+	signOuts, again := d.signOuts(x.caller), &exchange{route: x.route, caller: x.caller, lease: x.lease}
+	return func() error {
+		var p *problem
+		switch now := d.signOuts(x.caller); {
+		case x.allowed != nil:
+			p = x.allowed()
+		case now != signOuts && x.caller.Device != "":
+			signOuts, p = now, d.register(again)
+		}
+		if p != nil {
+			return errors.New(p.Detail)
+		}
+		return nil
+	}
+}
+
+// An outflow is a download on its way to a connection.
+type outflow struct {
+	*files.Download
+	conn *conn
+	to   io.Writer
+}
+
+// WriteTo implements io.WriterTo, which fasthttp prefers.
+func (b *outflow) WriteTo(w io.Writer) (int64, error) {
+	b.conn.work() // The handler has returned already.
+	b.to = w
+	return b.Download.WriteTo(b)
+}
+
+// Write passes one buffer on. A player that has stopped reading loses its connection, and asks for a
+// range when it goes on.
+func (b *outflow) Write(buffer []byte) (int, error) {
+	if err := b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)); err != nil {
+		return 0, err
+	}
+	return b.to.Write(buffer)
+}
+
+// Close implements io.Closer. The server calls it when the response has ended.
+func (b *outflow) Close() error {
+	b.conn.rest()
+	return b.Download.Close()
+}
