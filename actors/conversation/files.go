@@ -69,6 +69,16 @@ func Reserve(tx *entity.Tx, refs []string, ended bool) {
 	}
 }
 
+// RequireFetcher is RequireReader without those who were removed. They keep the words that their devices
+// have got anyway, but not the chance to fetch all that they have never opened.
+func RequireFetcher(v entity.Viewer) (*pb.Member, error) {
+	me, err := RequireReader(v)
+	if me.GetExpelled() {
+		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you cannot fetch its files")
+	}
+	return me, err
+}
+
 // A slot is a place for a file in a content.
 type slot struct {
 	media *pb.Media

@@ -33,6 +33,7 @@ const (
 	FollowerAhead         // how far a follower has come is stored before it has handled the events
 	TableForgotten        // the rows about an erased person in some tables stay
 	ErasedReturns         // a late tell brings back an erased person
+	FileKept              // the owner of a file does not hear that a message with it is gone
 	bugs
 )
 
@@ -41,7 +42,7 @@ var bugNames = [bugs]string{
 	"undurable-position", "passivate-pending", "outbox-not-resumed", "seq-reused", "requests-forgotten",
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
-	"table-forgotten", "erased-returns",
+	"table-forgotten", "erased-returns", "file-kept",
 }
 
 func (b Bug) String() string { return bugNames[b] }
@@ -53,7 +54,7 @@ func (tx *Tx) Planted(b Bug) bool { return tx.memory.planted == b }
 // it, too, and other checks must find it.
 func (b Bug) Anywhere() Bug {
 	switch b {
-	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns:
+	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept:
 		return b
 	}
 	return NoBug

@@ -32,7 +32,7 @@ import (
 //
 // If a query shows something only after other calls, the file also contains these calls: each
 // is made by a person before some people were away, or during that time. $stays and $edited
-// are messages; $it is the message that the feature has sent.
+// are messages; $it is the message that the feature has sent, and $file the ref of a file of the owner.
 //
 //	away  zoe  Polls.Vote  seq: $it options: 1
 
@@ -139,6 +139,7 @@ type seeing struct {
 	seqs  []uint64          // of its messages: "stays", "edited" and others
 	sent  map[string]uint64 // the seq of the message that a feature has sent, by its name
 	files []seen
+	ref   string            // of a file of the owner
 	heard map[string]string // everything that a person received live
 }
 
@@ -156,6 +157,7 @@ func (s *seeing) live(channel bool) {
 	for _, user := range []string{"member", "left", "removed", "returned", "zoe"} {
 		s.say(user, "Groups.Join", &pb.JoinRequest{})
 	}
+	s.ref = s.upload(owner)
 	s.post("stays")
 	edited := s.post("before")
 	s.happens("before")
@@ -185,7 +187,7 @@ func (s *seeing) happens(when string) {
 		if m == nil {
 			s.t.Fatalf("%s.seen: there is no method %s", line.feature, line.words[2])
 		}
-		text := strings.NewReplacer("$stays", fmt.Sprint(s.seqs[0]), "$edited", fmt.Sprint(s.seqs[1]), "$it", fmt.Sprint(s.sent[line.feature])).
+		text := strings.NewReplacer("$stays", fmt.Sprint(s.seqs[0]), "$edited", fmt.Sprint(s.seqs[1]), "$it", fmt.Sprint(s.sent[line.feature]), "$file", s.ref).
 			Replace(strings.Join(line.words[3:], " "))
 		req := m.New()
 		if err := prototext.Unmarshal([]byte(text), req); err != nil {
@@ -196,6 +198,16 @@ func (s *seeing) happens(when string) {
 			s.sent[line.feature] = s.seqs[sent]
 		}
 	}
+}
+
+// upload stores a file, as the gateway does, and returns its ref.
+func (s *seeing) upload(who entity.Caller) string {
+	ref := do[*pb.BeginFileResponse](s.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 1}).Ref
+	finish := &pb.FinishFileRequest{Ref: ref, Facts: &pb.FileFacts{Bytes: 1}}
+	if out, err := s.Call(&entity.Call{Method: s.reg.ByName("Files.Finish"), To: who.Ref(), Caller: who, Req: finish}); err != nil || out.Err != nil {
+		s.t.Fatalf("Files.Finish: %v %v", err, out.Err)
+	}
+	return ref
 }
 
 // post sends a message from the owner, and returns its seq.
@@ -259,6 +271,7 @@ func (s *seeing) ask(m *entity.Method, user string) string {
 	fields := req.Descriptor().Fields()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
+		"ref": s.ref,
 	} {
 		if fd := fields.ByName(name); fd != nil {
 			req.Set(fd, protoreflect.ValueOf(value))

@@ -31,6 +31,7 @@ type driver struct {
 	nonce int
 
 	talk    *talk          // the conversation that the next call is about, if there is one
+	by      entity.Ref     // who makes the next call
 	planned []*entity.Call // the next calls, sometimes with others in between
 	item    uint64         // the scheduled message that the next call refers to; 0: any
 
@@ -58,7 +59,7 @@ func (d *driver) next() *entity.Call {
 	for _, story := range []struct {
 		once int // in so many calls
 		plan func()
-	}{{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}} {
+	}{{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}, {30, d.share}} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()
 		}
@@ -74,6 +75,7 @@ func (d *driver) next() *entity.Call {
 	d.canvass(m)
 	caller := d.caller(m.Name == "Groups.Join")
 	d.regret(m.Name, &caller)
+	d.by = caller.Ref()
 	if m.Name == "Devices.Connect" { // The gateway calls it after it has verified a token.
 		req := &pb.ConnectDeviceRequest{Os: d.pick("linux", "ios"), IssuedAt: d.w.core.Now().Unix()}
 		if d.one(4) {
@@ -422,6 +424,9 @@ var spans = []uint32{0, 0, 0, 1, 12, 20, 60, 600, 7200}
 func (d *driver) content() *pb.Content {
 	d.nonce++
 	text := fmt.Sprintf("word%d\n", d.nonce)
+	if u := d.latestUpload(); u != nil && d.one(6) {
+		return u.picture(text)
+	}
 	switch d.w.rng.IntN(12) {
 	case 0:
 		return &pb.Content{}

@@ -33,6 +33,7 @@ type checker struct {
 
 	heads  map[entity.Ref]uint64 // seq of the last event published
 	oracle *oracle
+	depot  depot
 	blind  bool   // the oracle does not follow what happens any more
 	group  int    // commits so far
 	code   string // for the next guardian; empty: there is none
@@ -63,6 +64,7 @@ func newChecker(w *world) *checker {
 		w: w, current: NewModel(), durable: NewModel(),
 		steps: map[entity.Ref]int{}, kept: map[entity.Ref]int{}, known: map[any]claim{}, sent: map[sender][]*entity.Call{},
 		heads: map[entity.Ref]uint64{}, oracle: newOracle(w),
+		depot: depot{objects: map[string]bool{}, overtaken: map[entity.Ref]bool{}},
 	}
 }
 
@@ -79,6 +81,9 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 		if row.End == nil {
 			c.w.countRow(row.Key)
 		}
+	}
+	if b != nil {
+		c.queued.effects = append(c.queued.effects, c.depot.noted(c.current, b.Ref(), j, out))
 	}
 	c.current.Commit(out.Writes)
 	c.queued.writes = append(c.queued.writes, out.Writes...)

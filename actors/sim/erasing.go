@@ -25,6 +25,7 @@ func (d *driver) erase(steps int) {
 		user := d.pick(people...)
 		who := entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: devices[0]}
 		d.confide(who, entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool))
+		d.confideFile(who)
 		all = append(all, who)
 	}
 	suspended := d.signer(signers[0]) // Their address is barred when they go.
@@ -51,7 +52,8 @@ func (d *driver) erase(steps int) {
 	for _, who := range all { // They may have kept the account, or the power cut has lost their call.
 		d.submit(who, "Accounts.Erase", &pb.EraseAccountRequest{})
 	}
-	if d.findNothing(); w.failure != nil {
+	d.findNothing()
+	if d.compareFiles(); w.failure != nil {
 		return
 	}
 	if err := d.restore(copied); err != nil {

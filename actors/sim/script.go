@@ -39,7 +39,7 @@ import (
 // number. The device "key" is a server key, and "app/key" one that acts as the tenant. Arguments:
 //
 //	req=ID        the request id
-//	as=NAME       $NAME stands for the conversation_id or the token of the reply
+//	as=NAME       $NAME stands for the conversation_id, token or ref of the reply
 //	              from now on
 //	hold          delays the tells of this call until the next call without hold
 //	unknown=FIELD adds an unknown field to the message in a field
@@ -166,8 +166,9 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		s.tenant = entity.Tenant(n)
 		return "", err
 	case d.Cmd == "sweep":
-		_, err = s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.turn()) })
-		err = errors.Join(err, s.fire())
+		out, failed := s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.turn()) })
+		s.tells = append(s.tells, out.Tells...)
+		err = errors.Join(failed, s.deliver(), s.fire())
 	case d.Cmd == "replay":
 		err = s.replay(d)
 	case d.Cmd == "outside":
@@ -423,7 +424,7 @@ func (s *Server) know(user string) {
 	s.print.users[n] = user
 }
 
-// learn gives the conversation or the token in a reply the name that the script has chosen.
+// learn gives the conversation, the token or the file in a reply the name that the script has chosen.
 func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 	name, ok := d.Arg("as")
 	if r, has := reply.(interface{ GetConversationId() uint64 }); ok && has {
@@ -433,6 +434,10 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 	if r, has := reply.(interface{ GetToken() string }); ok && has {
 		s.names["$"+name.Vals[0]] = r.GetToken()
 		s.print.tokens[r.GetToken()] = "$" + name.Vals[0]
+	}
+	if r, has := reply.(interface{ GetRef() string }); ok && has {
+		s.names["$"+name.Vals[0]] = r.GetRef()
+		s.print.tokens[r.GetRef()] = "$" + name.Vals[0]
 	}
 }
 

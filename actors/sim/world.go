@@ -68,7 +68,7 @@ func tenants() map[string]*entity.Policy {
 		}
 		for key, value := range map[string]any{
 			"create_users": true, "account_id_kept": 24 * time.Hour, "account_idle_kept": entity.Unlimited,
-			"auto_delete_step": time.Second, "task_give_up": 30 * 24 * time.Hour,
+			"auto_delete_step": time.Second, "task_give_up": 30 * 24 * time.Hour, "upload_life": fileWait, "once_life": fileWait,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
 		} {
@@ -78,6 +78,8 @@ func tenants() map[string]*entity.Policy {
 		all[name] = &p
 	}
 	entity.PolicyKeyOf("checked").Set(all["west"], true)
+	entity.PolicyKeyOf("scanned").Set(all["west"], true)
+	entity.PolicyKeyOf("tenant_file_bytes").Set(all["east"], 1<<20)
 	entity.PolicyKeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
 	entity.PolicyKeyOf("message_life").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
 	return all
@@ -93,7 +95,7 @@ func newWorld(seed uint64, reg *entity.Registry, bug entity.Bug, trace func(stri
 		disk: vfs.NewCrashableMem(), clocks: newClocks(),
 	}
 	w.check = newChecker(w)
-	w.followers = []*follower{newFollower(w, historian.Name), newFollower(w, "webhooks")}
+	w.followers = []*follower{newFollower(w, historian.Name), newFollower(w, "webhooks"), newFollower(w, "files")}
 	return w, w.start()
 }
 

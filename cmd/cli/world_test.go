@@ -36,8 +36,10 @@ func serve(t testing.TB, dir string, settings ...string) *served {
 func tryToServe(t testing.TB, dir string, settings ...string) (*served, error) {
 	t.Helper()
 	var environ []string // Secrets are refused in flags.
-	if strings.Contains(strings.Join(settings, " "), "tenants.demo.webhook.url=") {
-		environ = []string{"KITH_TENANTS__DEMO__WEBHOOK__SECRET=whsec_" + strings.Repeat("c2VjcmV0", 6)}
+	for _, hook := range []string{"webhook", "scanner"} {
+		if strings.Contains(strings.Join(settings, " "), "tenants.demo."+hook+".url=") {
+			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(hook)+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
+		}
 	}
 	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",

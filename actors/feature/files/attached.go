@@ -67,7 +67,7 @@ func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 
 func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 	attached.Delete(tx, pb.AttachedKey{Seq: seq})
-	if !row.Closed {
+	if !row.Closed && !tx.Planted(entity.FileKept) {
 		tellOwners(tx, row.Refs, true)
 	}
 	if row.Until != 0 {
@@ -155,7 +155,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 }
 
 func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse, error) {
-	if _, err := requireFetcher(v); err != nil {
+	if _, err := conversation.RequireFetcher(v); err != nil {
 		return nil, err
 	}
 	resp, reach := &pb.SharedFilesResponse{}, v.Reach(v.Caller())

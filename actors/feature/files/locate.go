@@ -48,7 +48,7 @@ func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err er
 }
 
 func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
-	me, err := requireFetcher(v)
+	me, err := conversation.RequireFetcher(v)
 	if err != nil {
 		return nil, err
 	}
@@ -66,16 +66,6 @@ func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileRespons
 		}
 	}
 	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName()}, nil
-}
-
-// requireFetcher is RequireReader without those who were removed. They keep the words that their devices
-// have got anyway, but not the chance to fetch all that they have never opened.
-func requireFetcher(v entity.Viewer) (*pb.Member, error) {
-	me, err := conversation.RequireReader(v)
-	if me.GetExpelled() {
-		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you cannot fetch its files")
-	}
-	return me, err
 }
 
 // find runs on the owner. Others have been checked by whoever asks.

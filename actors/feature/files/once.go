@@ -61,7 +61,7 @@ func openable(v *entity.View, req *pb.OpenableRequest) (*pb.OpenableResponse, er
 // mayOpen returns the caller's row, or why they cannot open a picture. The author gets the same answer
 // whether it was opened or not.
 func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
-	me, err := requireFetcher(v)
+	me, err := conversation.RequireFetcher(v)
 	if err != nil {
 		return nil, err
 	}

@@ -146,6 +146,9 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	case len(made.GetCopies()) >= maxCopies:
 		return nil, entity.Errorf(entity.TooLarge, "one person can forward a message at most %d times", maxCopies)
 	}
+	if _, err := conversation.RequireFetcher(v); err != nil && len(conversation.Files(sent.Content)) > 0 {
+		return nil, err // They could fetch them from the copy.
+	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
 		return &pb.ForwardedMessage{ConversationId: from.ConversationId, Seq: from.Seq, Content: sent.Content, Forwarded: sent.Forwarded}, nil
 	}

@@ -1,0 +1,241 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/pb"
+)
+
+// fileWait is the time after which files that nobody has sent or opened are deleted.
+const fileWait = time.Hour
+
+// An upload is a file that somebody has begun.
+type upload struct {
+	by      entity.Caller
+	ref     string
+	once    bool // it is sent only as a picture that opens once
+	planned bool // so is the rest of its upload
+	deleted bool // by its owner or the scanner
+}
+
+// A depot knows the files and objects that durably exist.
+type depot struct {
+	uploads []*upload
+	objects map[string]bool // false: it was discarded
+	// These people have lost a file to a message that was counted later than a server would ever be: in
+	// the simulation, hours can pass before a tell arrives.
+	overtaken map[entity.Ref]bool
+}
+
+// noted returns what an outcome means for the depot when it is durable. Its writes are not in rows yet.
+func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	late := false
+	if j.IsTell() {
+		use, ok := j.Tell().Call.Req.(*pb.UseFileRequest)
+		late = ok && !use.Ended && !hasFile(rows, ref, use.Id)
+	}
+	call, reply, tells, events := j.Call(), out.Reply, out.Tells, out.Events
+	if out.Err != nil || out.Repeat {
+		call = nil
+	}
+	return func() {
+		if late {
+			p.overtaken[ref] = true
+		}
+		for _, t := range tells {
+			if req, ok := t.Call.Req.(*pb.ShelveRequest); ok {
+				p.objects[req.Object] = true
+			}
+		}
+		for _, e := range events {
+			if gone, ok := e.Body.(*pb.ObjectDiscarded); ok {
+				p.objects[gone.Object] = false
+			}
+		}
+		if call != nil {
+			p.called(call, reply)
+		}
+	}
+}
+
+func (p *depot) called(call *entity.Call, reply proto.Message) {
+	deleted := ""
+	switch req := call.Req.(type) {
+	case *pb.BeginFileRequest:
+		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, once: req.Name == "once"})
+	case *pb.DeleteFileRequest:
+		deleted = req.Ref
+	case *pb.JudgeFileRequest:
+		if req.Refused {
+			deleted = req.Ref
+		}
+	}
+	for _, u := range p.uploads {
+		u.deleted = u.deleted || u.ref == deleted
+	}
+}
+
+var fileTable = proto.GetExtension((&pb.OwnFile{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number
+
+func hasFile(rows *Model, owner entity.Ref, id uint64) bool {
+	suffix := binary.BigEndian.AppendUint64([]byte{byte(fileTable)}, id)
+	return slices.ContainsFunc(rows.keys, func(key string) bool {
+		return bytes.HasSuffix([]byte(key), suffix) && entity.RefOfKey([]byte(key)) == owner
+	})
+}
+
+// share plans the next calls about files: somebody begins an upload, the gateway completes it and its owner
+// sends it, and others open it if it opens once.
+func (d *driver) share() {
+	all := d.talks()
+	for _, t := range all {
+		for _, seq := range slices.Sorted(maps.Keys(t.said)) {
+			if d.talk = t; t.said[seq].content.GetImage().GetOnce() && len(d.planned) < 6 {
+				d.open(seq)
+			}
+		}
+	}
+	for _, u := range d.w.check.depot.uploads {
+		if !u.planned {
+			u.planned = true
+			d.complete(u)
+			return
+		}
+	}
+	if len(all) > 0 {
+		d.talk = all[d.w.rng.IntN(len(all))]
+		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png")})
+	}
+}
+
+// open plans that everybody in the conversation opens a picture.
+func (d *driver) open(seq uint64) {
+	ref := d.talk.ref
+	for _, user := range people {
+		if who := (entity.Caller{Tenant: ref.Tenant, User: user, Number: entity.UserNumber(ref.Tenant, user), Device: d.pick(devices...)}); d.talk.present(user) {
+			d.planOwn(who, &pb.OpenableRequest{ConversationId: ref.ID, Seq: seq})
+			d.planOwn(who, &pb.OpenOnceRequest{ConversationId: ref.ID, Seq: seq})
+		}
+	}
+}
+
+func (d *driver) complete(u *upload) {
+	d.planOwn(u.by, &pb.FileProgressRequest{Ref: u.ref, Received: 4})
+	if d.one(8) {
+		return
+	}
+	d.planOwn(u.by, finished(u.ref, d.pick("one content", "another")))
+	if d.one(2) {
+		d.planOwn(u.by, &pb.JudgeFileRequest{Ref: u.ref, Refused: d.one(8)})
+	}
+	for _, t := range d.talks() {
+		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && len(d.planned) < 16 {
+			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.picture(d.text("request_id"))})
+			if d.talk = t; u.once && !t.channel {
+				d.open(d.w.check.oracle.logs[t.ref] + 1) // That is often its seq.
+			}
+		}
+	}
+	switch name := "Somebody"; {
+	case d.one(4):
+		d.planOwn(u.by, &pb.DeleteFileRequest{Ref: u.ref})
+	case d.one(3) && !u.once:
+		d.planOwn(u.by, &pb.ChangeProfileRequest{FirstName: &name, Avatar: &u.ref})
+	}
+}
+
+func (d *driver) planOwn(who entity.Caller, req proto.Message) {
+	d.planned = append(d.planned, d.own(who, req))
+}
+
+func finished(ref, content string) *pb.FinishFileRequest {
+	return &pb.FinishFileRequest{Ref: ref, Hash: []byte(content), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: "image/png", Bytes: 9}}
+}
+
+// picture returns a content with the file, as the server completes it.
+func (u *upload) picture(caption string) *pb.Content {
+	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: u.ref, Mime: "image/png", Bytes: 9}, Caption: caption, Once: u.once}}}
+}
+
+// latestUpload returns one of the last files of the next caller, sometimes that of somebody else, or nil.
+func (d *driver) latestUpload() *upload {
+	for _, u := range slices.Backward(d.w.check.depot.uploads) {
+		if u.by.Ref() == d.by && !d.one(3) || d.one(32) {
+			return u
+		}
+	}
+	return nil
+}
+
+// compareFiles checks, when all waiting is over, that exactly those files exist that a message, a scheduled one
+// or a profile names, and exactly those objects that these files need.
+func (d *driver) compareFiles() {
+	w, p := d.w, &d.w.check.depot
+	for _, wait := range []time.Duration{fileWait, time.Minute, time.Minute, time.Minute} {
+		w.pass(wait)
+		w.sweep()
+		w.settle()
+	}
+	needed := map[string]bool{}
+	for _, u := range p.uploads {
+		query := func(req proto.Message) entity.Outcome {
+			c := d.own(u.by, req)
+			return w.reg.Query(w.check.durable, c, w.check.asker(c.To))
+		}
+		exists, carried := query(&pb.UploadRequest{Ref: u.ref}).Err == nil, !u.once && d.carried(u.ref)
+		found, _ := query(&pb.LocateFileRequest{File: &pb.FilePlace{Ref: u.ref}}).Reply.(*pb.LocateFileResponse)
+		switch {
+		case exists && !carried:
+			w.fail("the file %s of %s is kept, although nothing carries it", u.ref, u.by.User)
+		case found != nil && !p.objects[found.Object]:
+			w.fail("the object of the file %s of %s was discarded", u.ref, u.by.User)
+		case found == nil && carried && !u.deleted && !p.overtaken[u.by.Ref()] && !w.check.blind:
+			w.fail("the file %s of %s is gone, although something carries it", u.ref, u.by.User)
+		}
+		needed[found.GetObject()] = true
+	}
+	for _, object := range slices.Sorted(maps.Keys(p.objects)) {
+		if p.objects[object] && !needed[object] {
+			w.fail("the object %s is kept, although no file needs it", object)
+		}
+	}
+}
+
+// carried reports whether a message, a scheduled one or a profile has a ref.
+func (d *driver) carried(ref string) bool {
+	rows := d.w.check.durable
+	return slices.ContainsFunc(rows.keys, func(key string) bool {
+		if !bytes.Contains(rows.rows[key], []byte(ref)) {
+			return false
+		}
+		table, _ := d.w.reg.TableOf([]byte(key))
+		return table == "ScheduledMessage" || table == "Profile" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+	})
+}
+
+// confideFile makes somebody send a file whose name is the canary to all their conversations.
+func (d *driver) confideFile(who entity.Caller) {
+	p, before := &d.w.check.depot, len(d.w.check.depot.uploads)
+	d.submit(who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9, Name: canary})
+	if d.w.settle(); len(p.uploads) == before {
+		return
+	}
+	u := p.uploads[len(p.uploads)-1]
+	u.planned = true
+	d.submit(who, "Files.Finish", finished(u.ref, canary))
+	d.w.settle()
+	for _, t := range d.talks() {
+		if t.ref.Tenant == who.Tenant && t.present(who.User) {
+			document := &pb.Content{Type: &pb.Content_File{File: &pb.File{Media: &pb.Media{Ref: u.ref}}}}
+			d.submit(who, "Messages.Send", &pb.SendRequest{ConversationId: t.ref.ID, Content: document})
+		}
+	}
+}
