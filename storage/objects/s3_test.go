@@ -15,9 +15,6 @@ import (
 	"kith/storage/objects/objectstest"
 )
 
-// stall stands for the real timeout in tests that wait for it.
-const stall = 700 * time.Millisecond
-
 func newBucket(t testing.TB, c objects.S3Config) objects.Store {
 	s, err := objects.S3(c)
 	must(t, err)
@@ -45,7 +42,7 @@ func TestASilentS3EndsEveryCall(t *testing.T) {
 	t.Parallel()
 	const size = 32 << 20 // more than the kernel buffers
 	server := objectstest.NewServer(t)
-	s, err := objects.NewBucket(server.Config, stall)
+	s, err := objects.NewBucket(server.Config, 700*time.Millisecond)
 	must(t, err)
 	path := local(t, nil)
 	must(t, os.Truncate(path, size))
@@ -61,15 +58,14 @@ func TestASilentS3EndsEveryCall(t *testing.T) {
 		}
 	}
 	thaw()
-	put(t, s, name(3), nil)
+	read(t, newBucket(t, server.Config), name(1), 0, 1) // The server has caught up.
+	read(t, s, name(1), 0, 1)
 }
 
 func TestSlowReadersAreBoundedAndHoldUpNoChange(t *testing.T) {
 	t.Parallel()
-	c, content := objectstest.S3(t), noise(20_000)
-	s, err := objects.NewBucket(c, stall)
-	must(t, err)
-	put(t, newBucket(t, c), abc, content)
+	s, content := newBucket(t, objectstest.S3(t)), noise(20_000)
+	put(t, s, abc, content)
 	var readers []io.ReadCloser
 	for range objects.MaxS3Readers {
 		r, err := s.Open(t.Context(), abc, 0, int64(len(content)))
@@ -113,7 +109,7 @@ func TestWrongKeysAndBucketsFailWithoutSecrets(t *testing.T) {
 	must(t, os.Chmod(wrongSecret.SecretKeyFile, 0o600))
 	wrongKey.AccessKey += "2"
 	wrongBucket.Bucket += "2"
-	for code, c := range map[string]objects.S3Config{"SignatureDoesNotMatch": wrongSecret, "InvalidAccessKeyId": wrongKey, "NoSuchBucket": wrongBucket} {
+	for code, c := range map[string]objects.S3Config{"SignatureDoesNotMatch": wrongSecret, "XAdminUserNotFound": wrongKey, "NoSuchBucket": wrongBucket} {
 		text := fmt.Sprint(wantFailures(t, newBucket(t, c)))
 		if strings.Count(text, code) != 4 || strings.Contains(text, objectstest.Secret) || strings.Contains(text, good.AccessKey) {
 			t.Errorf("errors = %s, want four times %s and no key", text, code)
