@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// maxScans bounds the passes over a JPEG. Encoders make up to 18. Each one can take a few bytes
-// in the file and a third of a second in the decoder.
+// maxScans bounds the passes over a JPEG. Encoders make up to 18. In a few bytes, each can
+// make the decoder visit every block.
 const maxScans = 32
 
 // The markers of JPEG, from table B.1 of ITU T.81.

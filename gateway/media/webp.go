@@ -84,7 +84,7 @@ func (w *webpWalk) chunks(end int64, visit func(riffChunk) error) error {
 		header := c.next(8)
 		length := int64(little.Uint32(header[4:]))
 		k := riffChunk{name: string(header[:4]), from: c.at, to: c.at + length, head: make([]byte, 16)}
-		if k.to > end {
+		if k.to > min(end, c.in.size) {
 			return errors.New("a chunk is longer than its file or frame")
 		}
 		copy(k.head, c.next(int(min(length, 16))))
