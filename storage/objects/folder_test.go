@@ -182,31 +182,48 @@ func wantFailures(t *testing.T, s objects.Store) (all error) {
 
 var crowd = flag.Int("objects", 100_000, "the number of objects in the full store of BenchmarkFolder")
 
-// BenchmarkFolder shows that an object costs the same in a full store as in a new one.
+// BenchmarkFolder shows that an object costs the same in a full store as in a small one. The two
+// take turns, so that other work on the machine slows both.
 func BenchmarkFolder(b *testing.B) {
-	s, dir := newFolder(b)
-	stored, content := 0, noise(4096)
-	for _, count := range []int{1, *crowd} {
-		// The others are links, which are quick to make and fill the folders just as much.
-		for path := ""; stored < count; stored++ {
-			if stored%50_000 == 0 || path == "" {
-				path = local(b, content)
-			}
-			digits := name(stored)[2:]
-			must(b, os.MkdirAll(filepath.Join(dir, "7", digits[:3]), 0o700))
-			must(b, os.Link(path, filepath.Join(dir, "7", digits[:3], digits)))
-		}
-		syscall.Sync()
-		b.Run(fmt.Sprint("Open/among=", count), func(b *testing.B) {
+	content, counts := noise(4096), [2]int{100, *crowd}
+	stores, path := [2]objects.Store{filled(b, counts[0], content), filled(b, counts[1], content)}, local(b, content)
+	syscall.Sync()
+	for action, do := range map[string]func(b *testing.B, store, n int){
+		"Open": func(b *testing.B, store, n int) { read(b, stores[store], name(n*7919%counts[store]), 0, len(content)) },
+		"PutAndDelete": func(b *testing.B, store, n int) {
+			must(b, errors.Join(stores[store].Put(b.Context(), name(-1-n), path), stores[store].Delete(b.Context(), name(-1-n))))
+		},
+	} {
+		b.Run(action, func(b *testing.B) {
+			var took [2][]time.Duration
 			for n := 0; b.Loop(); n++ {
-				read(b, s, name(n%count), 0, len(content))
+				for store := range stores {
+					start := time.Now()
+					do(b, store, n)
+					took[store] = append(took[store], time.Since(start))
+				}
 			}
-		})
-		b.Run(fmt.Sprint("PutAndDelete/among=", count), func(b *testing.B) {
-			path := local(b, content)
-			for n := -1; b.Loop(); n-- {
-				must(b, errors.Join(s.Put(b.Context(), name(n), path), s.Delete(b.Context(), name(n))))
+			for store, all := range took {
+				slices.Sort(all)
+				b.ReportMetric(float64(all[len(all)/2].Microseconds()), fmt.Sprint("median-µs-among-", counts[store]))
 			}
 		})
 	}
+}
+
+// filled returns a store whose objects are links, which are quick to make and fill its folders
+// just as much.
+func filled(b *testing.B, count int, content []byte) objects.Store {
+	const maxLinks = 50_000 // ext4 allows 65,000 to one file.
+	s, dir := newFolder(b)
+	var path string
+	for n := range count {
+		if n%maxLinks == 0 {
+			path = local(b, content)
+		}
+		digits := name(n)[2:]
+		must(b, os.MkdirAll(filepath.Join(dir, "7", digits[:3]), 0o700))
+		must(b, os.Link(path, filepath.Join(dir, "7", digits[:3], digits)))
+	}
+	return s
 }
