@@ -240,7 +240,7 @@ func TestMistakesAreNamedWithWhatIsAllowed(t *testing.T) {
 		{`tenants.demo.policy.request_window = "unlimited"`, "request_window is unlimited"},
 		{`tenants.demo.policy.create_users = "yes"`, `tenants.demo.policy.create_users is "yes"; it must be true or false`},
 		{"[tenants.acme]\nprofile = \"chatters\"\npolicy.revoke_window_group = \"47h\"", "promises at least 48h"},
-		{`a = `, ":1:5: "},
+		{`a = `, ":1:4: "},
 		{"a = 1\na = 2", "kith.toml"},
 		{"\xff", "kith.toml"},
 		{strings.Repeat("#", maxFileBytes+1), "larger than"},
