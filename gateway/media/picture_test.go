@@ -312,6 +312,9 @@ func TestAPictureAllocatesNoMoreThanItReserves(t *testing.T) {
 		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
 		p, err := walk(in)
 		must(t, err)
+		if used := allocated(func() { _, err = p.firstFrame(in) }); used > p.decoderBytes+1<<20 {
+			t.Errorf("%s: the decoder has allocated %d KiB, want about %d", name, used>>10, p.decoderBytes>>10)
+		}
 		reserved := p.decoderBytes + thumbnailMemory(p.size)
 		used := allocated(func() { _, err = (&Cleaner{MemoryBytes: reserved}).Picture(t.Context(), io.Discard, in.r, in.size) })
 		if used > reserved || used < reserved/4 || err != nil && name != "progressive" { // That one lies about its size.
