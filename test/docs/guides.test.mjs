@@ -1,10 +1,12 @@
 // The code of the guides is taken from the server's pages. Only its ports are changed.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
+import { readFile } from 'node:fs/promises';
 import WebSocket from 'ws';
 import { shared, until, World } from '../../web/test/world.mjs';
-import { address, barriers, blocks, phone, test, usual } from './reader.mjs';
+import { address, barriers, blocks, here, phone, test, usual } from './reader.mjs';
 
 test('the guide leads from an empty folder to a chat that loses and doubles nothing', async (reader) => {
   const [network, site] = [await reader.link(), await reader.link()];
@@ -138,4 +140,29 @@ test('the types can be installed from the server, and find a mistake', async (re
   await reader.runs(install.code.replace(usual, address()));
   await reader.adds(typed.name, `${typed.code}\n// @ts-expect-error\n(call: Call) => call('Messages.Send', { conversation_id: 'one' });`);
   await reader.runs(`tsc --strict --noEmit --module nodenext --lib es2020 ${typed.name}`);
+});
+
+test('curl sends a picture, and tus-js-client a film over a network that keeps breaking', async (reader) => {
+  const token = shared.server.token('filmer', 'camera');
+  const { conversation_id } = await shared.server.call(token, 'Groups.Create', { request_id: '1', name: 'Films' });
+  const network = await reader.link(shared.server.port);
+  Object.assign(reader.env, { KITH: `http://127.0.0.1:${network.port}`, TOKEN: token, CHAT: conversation_id });
+  const code = Object.fromEntries((await blocks('files')).map((b) => [b.name, b.code]));
+  await reader.adds('photo.jpg', await readFile(here('../../web/look/town.webp')));
+  await reader.runs(code.upload);
+  assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
+
+  const film = Buffer.concat([await readFile(here('../../gateway/media/testdata/film.webm')), randomBytes(24 << 20)]);
+  await Promise.all([reader.hasPackages(), reader.adds('film.webm', film), reader.adds('tus.mjs', code['tus.mjs'])]);
+  let [cuts, sent] = [0, 0];
+  network.server.on('connection', (socket) => {
+    let here = 0;
+    socket.on('data', ({ length }) => {
+      sent += length;
+      if ((here += length) > 7 << 20 && !socket.destroyed) cuts += !!socket.destroy();
+    });
+  });
+  const ref = (await reader.runs('node tus.mjs')).trim();
+  assert.ok(cuts >= 3 && sent < 2 * film.length, `${cuts} cuts, ${sent} bytes`);
+  await reader.runs(`curl -sf "$KITH/v1/files/${ref}" -H "Authorization: Bearer $TOKEN" | cmp - film.webm`);
 });
