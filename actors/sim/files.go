@@ -22,14 +22,16 @@ type upload struct {
 	by      entity.Caller
 	ref     string
 	once    bool // it is sent only as a picture that opens once
-	planned bool // so is the rest of its upload
+	planned bool // the rest of its upload
+	unsent  bool // it is complete, and nothing is planned for it yet
 	deleted bool // by its owner or the scanner
 }
 
 // A depot knows the files and objects that durably exist.
 type depot struct {
-	uploads []*upload
-	objects map[string]bool // false: it was discarded
+	uploads  []*upload
+	unopened []*entity.Event // new pictures that open once
+	objects  map[string]bool // false: it was discarded
 	// These people have lost a file to a message that was counted later than a server would ever be: in
 	// the simulation, hours can pass before a tell arrives.
 	overtaken map[entity.Ref]bool
@@ -59,6 +61,9 @@ func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outc
 			if gone, ok := e.Body.(*pb.ObjectDiscarded); ok {
 				p.objects[gone.Object] = false
 			}
+			if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Content.GetImage().GetOnce() {
+				p.unopened = append(p.unopened, e)
+			}
 		}
 		if call != nil {
 			p.called(call, reply)
@@ -67,10 +72,12 @@ func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outc
 }
 
 func (p *depot) called(call *entity.Call, reply proto.Message) {
-	deleted := ""
+	deleted, complete := "", ""
 	switch req := call.Req.(type) {
 	case *pb.BeginFileRequest:
 		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, once: req.Name == "once"})
+	case *pb.FinishFileRequest:
+		complete = req.Ref
 	case *pb.DeleteFileRequest:
 		deleted = req.Ref
 	case *pb.JudgeFileRequest:
@@ -79,7 +86,7 @@ func (p *depot) called(call *entity.Call, reply proto.Message) {
 		}
 	}
 	for _, u := range p.uploads {
-		u.deleted = u.deleted || u.ref == deleted
+		u.deleted, u.unsent = u.deleted || u.ref == deleted, u.unsent || u.ref == complete
 	}
 }
 
@@ -92,27 +99,41 @@ func hasFile(rows *Model, owner entity.Ref, id uint64) bool {
 	})
 }
 
-// share plans the next calls about files: somebody begins an upload, the gateway completes it and its owner
-// sends it, and others open it if it opens once.
+// share plans that a member of a conversation begins an upload.
 func (d *driver) share() {
-	all := d.talks()
-	for _, t := range all {
-		for _, seq := range slices.Sorted(maps.Keys(t.said)) {
-			if d.talk = t; t.said[seq].content.GetImage().GetOnce() && len(d.planned) < 6 {
-				d.open(seq)
-			}
+	if all := d.talks(); len(all) > 0 {
+		d.talk = all[d.w.rng.IntN(len(all))]
+		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png", "b.png")})
+	}
+}
+
+// shareOn plans what follows as soon as it can, before hours have passed: the gateway completes an upload and
+// its owner sends it, and others open it if it opens once.
+func (d *driver) shareOn() {
+	p := &d.w.check.depot
+	for _, e := range p.unopened {
+		if d.talk = d.w.check.oracle.conversations[e.Ref]; d.talk != nil {
+			d.open(e.Seq)
 		}
 	}
-	for _, u := range d.w.check.depot.uploads {
+	p.unopened = nil
+	for _, u := range p.uploads {
 		if !u.planned {
 			u.planned = true
 			d.complete(u)
-			return
+		}
+		if u.unsent {
+			u.unsent = false
+			d.send(u)
 		}
 	}
-	if len(all) > 0 {
-		d.talk = all[d.w.rng.IntN(len(all))]
-		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png")})
+	if len(d.planned) > 0 && d.one(2) { // Most calls that ask wait so long that a power cut comes first.
+		for _, c := range d.planned {
+			d.w.trace("%s/%s %s %v", c.Caller.User, c.Caller.Device, c.Method.Name, c.Req)
+			d.w.check.submit(c)
+		}
+		d.planned = nil
+		d.w.settle()
 	}
 }
 
@@ -133,15 +154,15 @@ func (d *driver) complete(u *upload) {
 		return
 	}
 	d.planOwn(u.by, finished(u.ref, d.pick("one content", "another")))
+}
+
+func (d *driver) send(u *upload) {
 	if d.one(2) {
 		d.planOwn(u.by, &pb.JudgeFileRequest{Ref: u.ref, Refused: d.one(8)})
 	}
 	for _, t := range d.talks() {
-		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && len(d.planned) < 16 {
+		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && !d.one(3) {
 			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.picture(d.text("request_id"))})
-			if d.talk = t; u.once && !t.channel {
-				d.open(d.w.check.oracle.logs[t.ref] + 1) // That is often its seq.
-			}
 		}
 	}
 	switch name := "Somebody"; {

@@ -79,7 +79,6 @@ func tenants() map[string]*entity.Policy {
 	}
 	entity.PolicyKeyOf("checked").Set(all["west"], true)
 	entity.PolicyKeyOf("scanned").Set(all["west"], true)
-	entity.PolicyKeyOf("tenant_file_bytes").Set(all["east"], 1<<20)
 	entity.PolicyKeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
 	entity.PolicyKeyOf("message_life").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
 	return all
