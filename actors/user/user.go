@@ -43,6 +43,15 @@ func SignUp(tx *entity.Tx) bool {
 	return true
 }
 
+// KeepAccount takes back the deletion of the account, if one waits.
+func KeepAccount(tx *entity.Tx) {
+	if account := Accounts.Edit(tx); account.LeavesAt != 0 {
+		account.LeavesAt = 0
+		Accounts.Put(tx, account)
+		tx.CancelTold(nil, &pb.EraseAccountRequest{})
+	}
+}
+
 // RequireSelf returns an error if the caller is not the user of this entity.
 func RequireSelf(v entity.Viewer) error {
 	account, ok := Accounts.Get(v)

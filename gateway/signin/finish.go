@@ -103,6 +103,9 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	if err != nil {
 		return nil, err
 	}
+	if req.Undo && req.UserId != "" && in.user != req.UserId {
+		return nil, entity.Errorf(entity.Conflict, "this belongs to another account")
+	}
 	if in.offer != nil {
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
 	}
@@ -160,7 +163,7 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 	switch in.user = at.user; {
 	case former != nil && req.Undo:
 		return entry{user: at.former, first: in.first, undo: true, replaces: cmp.Or(at.user, at.stale)}, nil
-	case former != nil && !req.NoUndo:
+	case former != nil && !req.NoUndo && at.user != at.former:
 		return entry{offer: &pb.UndoOffer{LeftAt: former.LeftAt, OtherAccount: at.user != ""}}, nil
 	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
 		return in, err

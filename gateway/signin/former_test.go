@@ -55,6 +55,20 @@ func (a *app) undoes(to string) *app {
 	return a
 }
 
+// locks sets a second password.
+func (a *app) locks() *app {
+	a.t.Helper()
+	a.do(&pb.SetPasswordRequest{Password: password, Second: true})
+	return a
+}
+
+// unlocks signs in with a code and that password.
+func (a *app) unlocks(to string) *app {
+	a.t.Helper()
+	a.finish(&pb.FinishSignInRequest{Ticket: a.finish(with(a.code(to))).GetSecondFactor().GetTicket(), Proof: &pb.Proof{Answer: password}})
+	return a
+}
+
 func (a *app) signsInWith(want ...string) {
 	a.t.Helper()
 	var got []string
@@ -96,6 +110,23 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 			eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
 			eve.do(&pb.AddCredentialRequest{Proof: eve.code(annMail), Recovery: true})
 			return eve
+		},
+		"behind a second password": func(phone *app) *app {
+			return phone.locks().adds(eveMail).app().unlocks(eveMail)
+		},
+		"behind a second password that was changed, after six days": func(phone *app) *app {
+			eve := phone.locks().app().unlocks(annMail)
+			phone.accepts(eve)
+			eve.adds(newNumber).pass(6 * day)
+			eve.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
+			return eve.locks().adds(eveMail)
+		},
+		"behind a second password, after it was back for a moment": func(phone *app) *app {
+			return phone.locks().adds(eveMail).adds(annMail).adds(eveMail).app().unlocks(eveMail)
+		},
+		"after the thief has undone the owner's second password on its last day": func(phone *app) *app {
+			phone.locks().pass(6*day + 23*time.Hour)
+			return home(phone.undoes(annMail).adds(eveMail), eveMail)
 		},
 		"with a device, a number and a password just before": func(phone *app) *app {
 			eve := home(phone, annMail)
@@ -195,8 +226,9 @@ func TestAReplacementIsWarnedOfAndLogged(t *testing.T) {
 
 func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
 	w, ann := settled(t, annMail)
-	ann.confirms(annMail).do(&pb.SetPasswordRequest{Password: password, Second: true})
-	ann.adds(newMail)
+	ann.confirms(annMail).locks().pass(7 * day)
+	ann.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
+	ann.locks().adds(newMail) // To change it opens nothing.
 	eve := w.stranger(1)
 	ticket := eve.finish(eve.undoing(annMail)).GetSecondFactor().GetTicket()
 	eve.inside(ann, false)
@@ -231,13 +263,71 @@ func TestAFightOverAnAddressEnds(t *testing.T) {
 	eve.refused(eve.undoing(annMail), entity.Expired)
 }
 
-func TestASecondPasswordEndsAFightAtOnce(t *testing.T) {
+func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
+	w, phone := settled(t, annMail)
+	eve := phone.confirms(annMail).locks().app().unlocks(annMail)
+	eve.adds(newNumber)
+	if w.pass(3 * time.Hour); !slices.ContainsFunc(phone.list().Former, func(f *pb.FormerItem) bool { return f.Warn && f.SecondPassword }) {
+		t.Error("the phone does not warn when its owner has it back")
+	}
+	eve.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}})
+	w.pass(6 * day)
+	w.app().undoes(newNumber).inside(eve, false) // It has come after the password.
+
+	ann := w.app()
+	proof := ann.code(annMail)
+	if !ann.finish(with(proof)).GetSecondFactor().GetUndo() {
+		t.Error("she is not offered to undo it")
+	}
+	ann.finish(&pb.FinishSignInRequest{Proof: proof, Undo: true})
+	ann.inside(eve, true)
+	ann.signsInWith("MAIL a…@example.org")
+	eve.isOut()
+	w.app().signIn(annMail).inside(ann, true)
+}
+
+func TestASecondPasswordGuardsAfterAWeek(t *testing.T) {
 	w, ann := settled(t, annMail)
+	ann.confirms(annMail).locks().pass(7 * day)
+	eve := w.stranger(1)
+	if asked := eve.finish(eve.undoing(annMail)).GetSecondFactor(); asked == nil || asked.Undo {
+		t.Errorf("whoever reads the mailbox gets %v, want to be asked for it", asked)
+	}
+}
+
+func TestAFightOverASecondPasswordEnds(t *testing.T) {
+	w, ann := settled(t, annMail)
+	for i := range 3 {
+		ann.confirms(annMail).locks().pass(3 * day)
+		ann.disowns(w.stranger(i).undoes(annMail))
+	}
+	w.pass(day)
+	ann.confirms(annMail).locks()
+	w.stranger(4).undoes(annMail).inside(ann, false)
+}
+
+func TestAnUndoTakesBackADeletionThatWaits(t *testing.T) {
+	w := newWorld(t, "account_delete_delay", 15*day)
+	phone := w.app().signIn(annMail)
+	phone.locks().do(&pb.DeleteAccountRequest{UserId: phone.tokens.UserId})
+	w.pass(day)
+	ann := w.app().undoes(annMail)
+	w.pass(15 * day)
+	w.app().signIn(annMail).inside(ann, true)
+}
+
+func TestAnAppUndoesNothingInAnotherAccount(t *testing.T) {
+	w, ann := settled(t, annMail)
+	other := w.app().signIn(annNumber).adds(newNumber)
 	ann.confirms(annMail).adds(newMail)
-	ann.disowns(w.stranger(1).undoes(annMail))
-	ann.confirms(annMail).do(&pb.SetPasswordRequest{Password: password, Second: true})
-	ann.adds(newMail)
-	w.stranger(2).undoes(annMail).inside(ann, false)
+	for _, to := range []string{annNumber, newNumber} {
+		ann.refused(&pb.FinishSignInRequest{Proof: ann.code(to), Undo: true, UserId: ann.tokens.UserId}, entity.Conflict)
+	}
+	if len(other.list().Former) != 1 {
+		t.Error("the change of the other account is undone")
+	}
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Undo: true, UserId: ann.tokens.UserId})
+	ann.signsInWith("MAIL a…@example.org")
 }
 
 func TestSomeNamesHaveNoWayBack(t *testing.T) {

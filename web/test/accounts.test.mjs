@@ -189,6 +189,28 @@ withAccounts('an account warns of a stranger, and a second password keeps them o
   await ann.done();
 });
 
+withAccounts('an account warns of a new second password, which its address undoes', ['policy.new_device_reminder=1s'], async ({ device }) => {
+  const [lent, ann] = [await device(), await device(phone)];
+  await lent.byCode();
+  await lent.namesHerself();
+  await lent.goes('#/settings/security');
+  await lent.press('Add Second password');
+  await lent.enters({ 'New password': 'correct horse' });
+  await lent.looksAt('Can undo it until');
+  await until(true, async () => { await lent.page.reload(); return lent.page.getByText('A second password was set').waitFor({ timeout: 2000 }).then(() => true, () => false); });
+  await lent.looksAt('A second password was set');
+
+  await ann.byCode();
+  await ann.looksAt('I did not set one');
+  await ann.press('I did not set one');
+  await ann.looksAt('only some days old');
+  await ann.press('Undo the change');
+  await ann.isAnn();
+  await ann.goes('#/settings/security');
+  await ann.sees('Change undone');
+  await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
+});
+
 withAccounts('an account with a password is linked to another service, and opened by it', [], async ({ device, openProvider }) => {
   openProvider();
   const ann = await device();

@@ -117,11 +117,7 @@ func keep(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, err
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if account := user.Accounts.Edit(tx); account.LeavesAt != 0 {
-		account.LeavesAt = 0
-		user.Accounts.Put(tx, account)
-		tx.CancelTold(nil, &pb.EraseAccountRequest{})
-	}
+	user.KeepAccount(tx)
 	return &pb.KeepAccountResponse{}, nil
 }
 

@@ -37,7 +37,9 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	}
 	for _, f := range waysBack(v) {
 		warn := f.LeftBy != v.Caller().Device || !within(v, f.LeftAt, remindAfter.Of(v))
-		resp.Former = append(resp.Former, &pb.FormerItem{Way: f.Credential.Way, Label: f.Credential.Label, LeftAt: f.LeftAt, Until: f.Until, Warn: warn})
+		resp.Former = append(resp.Former, &pb.FormerItem{
+			Way: f.Credential.Way, Label: f.Credential.Label, LeftAt: f.LeftAt, Until: f.Until, Warn: warn, SecondPassword: current(v, f),
+		})
 	}
 	for key, d := range known.Scan(v, nil) {
 		if key == thisDevice(v) && user.Waits(v, d) {
@@ -78,7 +80,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		if len(listed(tx)) == 0 {
 			setConfirmed(tx) // They can go on to add more.
 		}
-		keepWayBack(tx, user.Credential(tx, c.Way))
+		keepWaysBack(tx, c.Way)
 		replace(tx, c, req.Replaces)
 		noteNumber(tx, req.Proved)
 	}

@@ -71,7 +71,10 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 		}
 	}
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
-	former := wayBack(tx, req)
+	var former *pb.FormerName
+	if req.Undo {
+		former = wayBack(tx, req.First)
+	}
 	if !owns(tx, req.First) && former == nil || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
 	}
@@ -108,6 +111,7 @@ func missing(tx *entity.Tx, req *pb.EnterRequest, former *pb.FormerName) *pb.Ent
 	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
 		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
 		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
+		Undo: former == nil && wayBack(tx, req.First) != nil,
 	}}
 }
 

@@ -6,7 +6,7 @@
 // device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
 // reset.go is the way back without the second password. reminders.go asks about each new device a second
 // time, strangers.go takes from a thief what they have gained, and former.go lets an address that they have
-// replaced undo that.
+// replaced, or put behind a second password, undo that.
 package signin
 
 import (

@@ -1,5 +1,6 @@
 // What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
-// unusual sign-in, a reset of their second password, a new number that waits, an address that was replaced.
+// unusual sign-in, a reset of their second password, a new number that waits, an address that was replaced,
+// a new second password.
 
 import { installation, knock, renews, shelf } from '../api/door.ts';
 import { call } from '../api/link.ts';
@@ -74,7 +75,7 @@ function warnOfFormer(gone: FormerItem, all: FormerItem[]) {
     closeSheet();
   };
   inSheet({
-    title: say.wasItYou, says: say.formerWarning(gone.label!, moment(gone.left_at!), moment(gone.until!)),
+    title: say.wasItYou, says: (gone.second_password ? say.lockWarning : say.formerWarning)(gone.label!, moment(gone.left_at!), moment(gone.until!)),
     main: [say.undoChange, () => undo(gone), 'bad'], others: [[say.itWasMe, accept]],
   });
 }

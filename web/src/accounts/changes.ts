@@ -85,14 +85,15 @@ export const changeNumber = () => void knock('Credentials.List', {}).then(({ cre
 
 export const stopNewNumber = () => knock('Credentials.StopNewNumber', {}).then(closeSheet);
 
-/** undo brings a former address or number back. It signs this device in anew. */
+/** undo brings a former address or number back, or removes a new second password. It signs this device in anew. */
 export function undo({ label }: FormerItem) {
   const finish = async (request: FinishSignInRequest): Promise<void> => {
-    const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, installation: installation(), cookie: true });
+    const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, user_id: me.value, installation: installation(), cookie: true })
+      .catch((no: Refused) => { throw no.code === 'conflict' ? new Refused(no.code, say.otherAccount) : no; });
     if (second_factor) {
       return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => finish({ ticket: second_factor.ticket, proof: { answer } })] });
     }
-    if (tokens?.user_id !== me.value) throw new Refused('invalid', say.otherAccount); // They have typed the address of another one.
+    if (!tokens) throw new Refused('invalid', say.dormantSays);
     take(tokens);
     return inSheet({ title: say.undone, says: say.undoneSays, others: [[t.understood, closeSheet]] });
   };

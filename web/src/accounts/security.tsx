@@ -21,6 +21,12 @@ function Credentials() {
   const { mail, sms } = ways.value!;
   const all = (way: Way) => own.value.credentials?.filter((c) => c.way === way) ?? [];
   const one = (way: Way, offered?: boolean) => (offered || all(way)[0]) && <Row name={say.ways[way]} has={all(way)[0]} change={offered ? () => (way === 'PHONE' ? changeNumber() : confirmed(() => set(way))) : undefined} />;
+  const former = (locks: boolean) => own.value.former?.filter((f) => !f.second_password !== locks).map((f) => (
+    <li key={`${f.label} ${f.left_at}`}>
+      <Name name={f.label!} hint={(locks ? say.unlocksUntil : say.formerUntil)(moment(f.until!))} />
+      <button class="button little" disabled={!open.value} onClick={() => undo(f)}>{say.undo}<span class="sr"> {f.label}</span></button>
+    </li>
+  ));
   const next = own.value.new_number;
   return (
     <>
@@ -29,14 +35,14 @@ function Credentials() {
       <Rows>
         {one('MAIL', mail)}{one('PHONE', sms)}
         {next && <li><Name name={say.newNumber} hint={`${next.label} · ${say.from(moment(next.added_at!))}`} /><button class="button little" disabled={!open.value} onClick={() => stopNewNumber().catch(failed)}>{say.stop}<span class="sr"> {say.newNumber}</span></button></li>}
-        {own.value.former?.map((f) => <li key={f.left_at}><Name name={f.label!} hint={say.formerUntil(moment(f.until!))} /><button class="button little" disabled={!open.value} onClick={() => undo(f)}>{say.undo}<span class="sr"> {f.label}</span></button></li>)}
+        {former(false)}
         {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => <Row key={c.id} name={say.ways[c.way as Way]} has={c} />)}
         {hasPasskeys() && <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />}
         {providers().filter((p) => !all('PROVIDER').some((c) => c.label === p.title)).map((p) => <Row key={p.provider} name={p.title!} change={() => confirmed(() => toProvider(p.provider, 'Credentials.Add'))} />)}
       </Rows>
       <h2>{say.twoSteps}</h2>
-      <Rows>{one('SECOND_PASSWORD', true)}{all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}</Rows>
+      <Rows>{one('SECOND_PASSWORD', true)}{all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}{former(true)}</Rows>
       <p class="small soft below">{say.twoStepsSays}</p>
     </>
   );

@@ -85,13 +85,14 @@ async function finish(request: FinishSignInRequest): Promise<string | undefined>
   } else if (dormant) {
     show({
       title: say.dormant, says: say.dormantSays,
-      others: [[say.accountIsMine, () => (second_factor ? second(second_factor) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
+      others: [[say.accountIsMine, () => (second_factor ? second(second_factor, request) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
     });
-  } else if (second_factor) second(second_factor, request.undo);
+  } else if (second_factor) second(second_factor, request);
   return link;
 }
 
-function second({ ticket, hint, recovery, passkey }: SecondFactor, undoing?: boolean) {
+function second({ ticket, hint, recovery, passkey, undo }: SecondFactor, first: FinishSignInRequest) {
+  const undoing = first.undo;
   const use = (proof: Proof) => finish({ ticket, proof });
   const reset = async () => {
     const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
@@ -101,9 +102,10 @@ function second({ ticket, hint, recovery, passkey }: SecondFactor, undoing?: boo
     title: say.forgotten, says: undoing ? say.noResetToUndo : say.forgottenSays,
     others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], !undoing && [say.reset, reset], back()],
   });
+  const notMine = () => show({ title: say.former, says: say.lockSays, others: [[say.undoChange, () => finish({ ...first, undo: true })], back()] });
   show({
     title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],
-    others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], back()],
+    others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], undo && [say.notMyLock, notMine, 'plain'], back()],
   });
 }
 
