@@ -231,3 +231,39 @@ func TestWhoHasPosedAsAMinorLosesTheirFriendsAmongMinors(t *testing.T) {
 		t.Errorf("eve has the friends %v, want only the adult", got)
 	}
 }
+
+// unreadable makes all queries to a person fail.
+func (s *server) unreadable(c entity.Caller) { s.Queried = hiccup{s.Rows(), c.Ref()} }
+
+func TestAMinorWhoCannotBeAskedIsNotTakenForAnAdult(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	do[*pb.ClaimNameResponse](s, kim, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "kimmy"})
+	do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
+	s.unreadable(kim)
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	if _, refused := s.try(eve, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); refused == nil {
+		t.Error("an adult finds kim")
+	}
+	s.Queried = nil
+	if s.signUp("ann"); len(s.friends(kim)) > 0 {
+		t.Error("the adult is still a friend of kim")
+	}
+}
+
+func TestAScheduledMessageWaitsUntilItsAuthorCanBeAsked(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	chat := s.openDirect(ann, bob)
+	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: say("later"), At: s.Now().Add(time.Minute).UnixMilli()})
+	s.unreadable(ann)
+	if s.after(time.Hour); len(s.texts(bob, chat)) > 0 {
+		t.Error("it is sent, although ann may be suspended")
+	}
+	s.Queried = nil
+	if s.after(time.Hour); len(s.texts(bob, chat)) != 1 {
+		t.Error("it is lost")
+	}
+}

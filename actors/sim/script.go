@@ -5,6 +5,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -113,6 +114,9 @@ type Server struct {
 	Heard func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
 	Online func(entity.Ref) bool
+	// Queried, if it is set, is what queries read instead of Rows. Meanwhile a tell that is refused as
+	// overloaded waits, with all later ones, and is repeated after the next call.
+	Queried entity.Reader
 }
 
 // start is the time at which scripts begin. Times in answers are relative to it.
@@ -459,7 +463,7 @@ func (s *Server) Call(c *entity.Call) (entity.Outcome, error) {
 func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
 	s.now = s.now.Add(perCall)
 	if c.Method.ReadOnly() {
-		return s.reg.Query(s.rows, c, s.turn()), nil
+		return s.reg.Query(s.queried(), c, s.turn()), nil
 	}
 	return s.step(c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.turn()) })
 }
@@ -494,8 +498,10 @@ func (s *Server) answer(questions []*entity.Question) entity.Outcome {
 			inside = append(inside, q)
 		}
 	}
-	return s.reg.Answer(s.rows, inside, s.turn())
+	return s.reg.Answer(s.queried(), inside, s.turn())
 }
+
+func (s *Server) queried() entity.Reader { return cmp.Or[entity.Reader](s.Queried, s.rows) }
 
 // once runs the same step with and without cached rows, and stores the rows written by the
 // first one.
@@ -562,6 +568,10 @@ func (s *Server) deliver() error {
 		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Hear(s.reg, t, s.turn()) })
 		if err != nil {
 			return err
+		}
+		if s.Queried != nil && out.Err != nil && out.Err.Code == entity.Overloaded {
+			s.tells = slices.Insert(s.tells, 0, t)
+			return nil
 		}
 		s.tells = append(s.tells, out.Tells...)
 		s.print.told(out)

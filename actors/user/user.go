@@ -3,6 +3,8 @@
 package user
 
 import (
+	"iter"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -82,6 +84,18 @@ func SomebodyElse(v entity.Viewer, id string) (entity.Caller, error) {
 func PersonOf(v entity.Viewer, id string) entity.Caller {
 	t := v.Self().Tenant
 	return entity.Caller{Tenant: t, User: id, Number: entity.UserNumber(t, id)}
+}
+
+// TakePeople is entity.TakePage for rows about people, of which only the user ids are needed.
+func TakePeople[K any, M interface {
+	entity.Message
+	GetUserId() string
+}](rows iter.Seq2[K, M], limit int, number func(K) uint64) (ids []string, cursor string) {
+	page, cursor := entity.TakePage(rows, limit, number)
+	for _, row := range page {
+		ids = append(ids, row.GetUserId())
+	}
+	return ids, cursor
 }
 
 func taken(subject string) error {

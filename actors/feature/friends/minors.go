@@ -1,6 +1,8 @@
 package friends
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -21,57 +23,43 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // review looks at a page of the requests, and after the last one at the friends.
 func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsResponse, error) {
-	var page []string
+	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	if err != nil {
+		return nil, err
+	}
+	var people []string
 	next := &pb.ReviewFriendsRequest{Posed: req.Posed, Friends: req.Friends}
-	take := func(number uint64, id string) (full bool) {
-		page, next.After = append(page, id), number
-		return len(page) == reviewedAtOnce
-	}
 	if req.Friends {
-		for key, f := range user.Friends.ScanAfter(tx, nil, pb.FriendKey{User: req.After}) {
-			if take(key.User, f.UserId) {
-				break
-			}
-		}
+		people, next.Cursor = user.TakePeople(user.Friends.ScanAfter(tx, nil, pb.FriendKey{User: after}), limit, func(k pb.FriendKey) uint64 { return k.User })
 	} else {
-		for key, p := range pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: req.After}) {
-			if take(key.User, p.UserId) {
-				break
-			}
-		}
+		people, next.Cursor = user.TakePeople(pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: after}), limit, func(k pb.PendingFriendKey) uint64 { return k.User })
+		next.Friends = next.Cursor == ""
 	}
-	for _, id := range unfit(tx, page, req.Posed) {
+	if people, err = unfit(tx, people, req.Posed); err != nil {
+		return nil, err
+	}
+	for _, id := range people {
 		other, why := user.PersonOf(tx, id), pb.DecideFriendRequest_REMOVE
 		if p, ok := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); ok && !p.Sent {
 			why = pb.DecideFriendRequest_DECLINE
 		}
 		part(tx, other, why)
 	}
-	switch {
-	case len(page) == reviewedAtOnce:
+	if next.Cursor != "" || !req.Friends {
 		tx.Continue(next)
-	case !req.Friends:
-		tx.Continue(&pb.ReviewFriendsRequest{Posed: req.Posed, Friends: true})
 	}
 	return &pb.ReviewFriendsResponse{}, nil
 }
 
 // unfit returns those of some people with whom the user has to part: minors, if the user has posed as one,
 // and otherwise those whom the user has neither chosen nor asked.
-func unfit(tx *entity.Tx, people []string, posed bool) (ids []string) {
-	var each []*pb.PersonStandingRequest
-	for _, id := range people {
-		p, _ := pending.Get(tx, pb.PendingFriendKey{User: user.PersonOf(tx, id).Number})
-		if posed {
-			each = append(each, &pb.PersonStandingRequest{UserId: id})
-		} else if !p.GetSent() && !user.IsClose(tx, user.PersonOf(tx, id)) {
-			ids = append(ids, id)
-		}
+func unfit(tx *entity.Tx, people []string, posed bool) ([]string, error) {
+	if posed {
+		return user.MinorsAmong(tx, people)
 	}
-	for i, a := range entity.AskAll[*pb.PersonStandingResponse](tx, each) {
-		if a.Reply.GetMinor() {
-			ids = append(ids, each[i].UserId)
-		}
-	}
-	return ids
+	return slices.DeleteFunc(people, func(id string) bool {
+		other := user.PersonOf(tx, id)
+		p, _ := pending.Get(tx, pb.PendingFriendKey{User: other.Number})
+		return p.GetSent() || user.IsClose(tx, other)
+	}), nil
 }

@@ -124,13 +124,12 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 	if err != nil {
 		return nil, err
 	}
-	all, cursor := entity.TakePage(followedPeople.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
-	resp := &pb.ListFollowedResponse{Cursor: cursor}
-	for _, f := range all {
-		resp.UserIds = append(resp.UserIds, f.UserId)
-	}
-	resp.UserIds = shown(v, req.UserId, resp.UserIds)
-	return resp, nil
+	all, cursor := followedAfter(v, after, limit)
+	return &pb.ListFollowedResponse{UserIds: shown(v, req.UserId, all), Cursor: cursor}, nil
+}
+
+func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, cursor string) {
+	return user.TakePeople(followedPeople.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
 }
 
 // shown returns those in somebody's list whom the caller may see there. A follow says something about

@@ -93,12 +93,16 @@ func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error)
 }
 
 // sheltered reports whether somebody is a minor, and the caller an adult whom they do not know.
+// Whoever cannot answer may be such a minor, and the caller such an adult.
 func sheltered(v *entity.View, userID string) bool {
 	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
 		return false
 	}
-	they := user.Standing(v, userID)
-	return they.GetMinor() && !they.Knows && !user.Standing(v, v.Caller().User).GetMinor()
+	if they, err := user.Standing(v, userID); err != nil || !they.Minor || they.Knows {
+		return err != nil
+	}
+	me, err := user.Standing(v, v.Caller().User)
+	return err != nil || !me.Minor
 }
 
 // named runs on the user who has claimed a username. The user's previous username is given up.

@@ -145,6 +145,9 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
+// askAgainAfter is how long a message waits whose author cannot be read. 5 min: a repair takes longer.
+const askAgainAfter = 5 * time.Minute
+
 // sendScheduled sends the message as if its author had sent it now. If the message to which it
 // replies no longer exists, it is sent without the reply.
 func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendScheduledResponse, error) {
@@ -157,9 +160,14 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), at, req) // The timer ran too early.
 		return &pb.SendScheduledResponse{}, nil
 	}
+	author, err := user.Standing(tx, tx.Caller().User)
+	if err != nil { // They may be suspended. A refusal as overloaded would hold up the other timers here.
+		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
+		return &pb.SendScheduledResponse{}, nil
+	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
-	if !user.Standing(tx, tx.Caller().User).GetSuspended() {
+	if !author.Suspended {
 		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
 			send.Reply = row.Reply
