@@ -7,6 +7,14 @@ import (
 	"kith/actors/pb"
 )
 
+// rename plans that somebody takes a username and gives it up. Random calls seldom name the caller's own.
+func (d *driver) rename() {
+	me := d.caller(false)
+	name := "garden_" + me.User
+	d.planFor(me.Tenant, me.User, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: name})
+	d.planFor(me.Tenant, me.User, "Profiles.DropName", &pb.DropNameRequest{Username: name})
+}
+
 // wrongCards describes the error in the cards that were returned to a user, or returns "". Whoever
 // was blocked must see nothing but the names, and a presence that is rough.
 func (o *oracle) wrongCards(c *entity.Call, cards []*pb.PersonItem) string {

@@ -53,6 +53,24 @@ func (d *driver) gather() {
 	}
 }
 
+// spurn plans that somebody declines an invitation. Most random guests are added at once.
+func (d *driver) spurn() {
+	groups := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group || t.empty() })
+	if len(groups) == 0 {
+		return
+	}
+	d.talk = groups[d.w.rng.IntN(len(groups))]
+	all, id := d.shuffled(), d.talk.ref.ID
+	host := slices.IndexFunc(all, func(user string) bool { return d.talk.roles[user] >= pb.Role_ADMIN })
+	guest := slices.IndexFunc(all, func(user string) bool { return !d.talk.present(user) })
+	if host < 0 || guest < 0 {
+		return
+	}
+	d.plan(all[guest], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience_FRIENDS})
+	d.plan(all[host], "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{all[guest]}})
+	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
+}
+
 // together plans the actions that features declare for a crowd.
 func (d *driver) together(user string) {
 	for _, f := range d.features {
