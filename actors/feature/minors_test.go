@@ -267,3 +267,49 @@ func TestAScheduledMessageWaitsUntilItsAuthorCanBeAsked(t *testing.T) {
 		t.Error("it is lost")
 	}
 }
+
+func (s *server) follow(c entity.Caller, star string) bool {
+	s.t.Helper()
+	return do[*pb.FollowResponse](s, c, "Pages.Follow", &pb.FollowRequest{UserId: star}).ConversationId != 0
+}
+
+func (s *server) followers(of entity.Caller) []string {
+	s.t.Helper()
+	return do[*pb.ListFollowersResponse](s, of, "Pages.Followers", &pb.ListFollowersRequest{UserId: of.User}).UserIds
+}
+
+func TestStrangersStopFollowingSomebodyWhoTurnsOutToBeAMinor(t *testing.T) {
+	s := withAges(t)
+	kim, _ := s.born("kim", adult)
+	for i := range 60 { // More than one page of requests, and of followers.
+		s.follow(s.signUp(fmt.Sprint("asker", i)), "kim")
+	}
+	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	for i := range 60 {
+		s.follow(s.signUp(fmt.Sprint("stranger", i)), "kim")
+	}
+	s.follow(s.contacts(kim)[0], "kim")
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
+	asking := do[*pb.ListFollowRequestsResponse](s, kim, "Pages.Requests", &pb.ListFollowRequestsRequest{}).People
+	if got := s.followers(kim); len(got) != 1 || got[0] != "contact0" || len(asking) > 0 {
+		t.Errorf("kim has %d followers and %d requests, want only the contact", len(got), len(asking))
+	}
+}
+
+func TestWhoHasPosedAsAMinorStopsFollowingMinors(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	ann, _ := s.born("ann", adult)
+	for _, c := range []entity.Caller{kim, ann} {
+		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User})
+		do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
+		if !s.follow(eve, c.User) {
+			t.Fatalf("a friend cannot follow %s", c.User)
+		}
+	}
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	if len(s.followers(kim)) != 0 || len(s.followers(ann)) != 1 {
+		t.Errorf("%v follow the minor and %v the adult, want eve only for the adult", s.followers(kim), s.followers(ann))
+	}
+}

@@ -112,6 +112,27 @@ func TestSomebodyWritesToFewStrangersEachDay(t *testing.T) {
 	}
 }
 
+func TestRequestsToFollowAndToWriteShareOneRation(t *testing.T) {
+	s := newServer(t)
+	s.limit("max_requests_per_day", 3)
+	eve, star, blocker := s.signUp("eve"), s.signUp("star"), s.signUp("blocker")
+	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	s.block(blocker, eve)
+	s.signUp("ann")
+	s.signUp("bob")
+	do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
+	for _, id := range []string{"ann", "ann", "blocker", "ann", "star"} { // Neither a repeat nor an open page is a request.
+		s.follow(eve, id)
+	}
+	_, follows := s.try(eve, "Pages.Follow", &pb.FollowRequest{UserId: "bob"})
+	_, writes := s.try(eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
+	if follows == nil || writes == nil {
+		t.Errorf("a fourth request gets %v and %v, want two refusals", follows, writes)
+	}
+	s.after(24 * time.Hour)
+	s.follow(eve, "bob")
+}
+
 func TestWhoIsBlockedSeesNoTypingInAGroup(t *testing.T) {
 	s := newServer(t)
 	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")

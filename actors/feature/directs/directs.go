@@ -27,6 +27,7 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 
 	entity.Query(mayRequest),
 	entity.Before(requested),
+	entity.Command(countRequest),
 	entity.Command(accept),
 	entity.Command(decline),
 	entity.Command(clear),

@@ -14,7 +14,7 @@ var maxRequestMessages = entity.NewCount("max_request_messages", 3, entity.Setti
 
 var maxRequests = entity.NewCount("max_requests_per_day", 50, entity.Setting[int]{Unit: "people", Least: 1, Most: 1_000_000,
 	In:    map[string]int{"bench": 1_000_000},
-	About: "bounds the strangers whom somebody can ask for a direct conversation in a day. 50: more than anybody meets."})
+	About: "bounds the strangers whom somebody can ask in a day, for a direct conversation or to follow them. 50: more than anybody meets."})
 
 var requestsMade = entity.OneRow[pb.RequestsMade]()
 
@@ -25,12 +25,26 @@ func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse
 }
 
 func requested(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
-	if req.Asks && tx.Caller().Key() == "" {
+	if req.Asks {
+		spend(tx)
+	}
+	return nil
+}
+
+func countRequest(tx *entity.Tx, _ *pb.CountRequestRequest) (*pb.CountRequestResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	spend(tx)
+	return &pb.CountRequestResponse{}, nil
+}
+
+func spend(tx *entity.Tx) {
+	if tx.Caller().Key() == "" {
 		made := requestsMade.Edit(tx)
 		made.CountsUntil = user.Ration(maxRequests.Of(tx)).Use(tx.Now(), made.CountsUntil)
 		requestsMade.Put(tx, made)
 	}
-	return nil
 }
 
 // require returns the caller's row in a direct conversation, whatever their side is.

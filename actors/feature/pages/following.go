@@ -83,6 +83,11 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	case said.Follows && !door.Refused:
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, admit(tx, req.UserId, me)
 	}
+	if !door.Asked {
+		if err := spend(tx); err != nil {
+			return nil, err
+		}
+	}
 	arrives := (said.Follows || said.Asks && !door.Refused) && (heard(door) || waiting(tx) < maxRequests.Of(tx))
 	if arrives {
 		if err := create(tx, req.UserId); err != nil {
@@ -92,6 +97,19 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	door.Asked, door.Quiet = true, !arrives
 	putDoor(tx, me, door)
 	return &pb.FollowResponse{}, nil // The reply does not say whether the request arrives.
+}
+
+// spend takes a request from the caller's ration. One that does not arrive counts, too, so that nothing shows it.
+func spend(tx *entity.Tx) error {
+	may, err := entity.Ask[*pb.MayRequestResponse](tx, &pb.MayRequestRequest{})
+	switch {
+	case err != nil:
+		return err
+	case !may.Yes:
+		return entity.Errorf(entity.TooLarge, "you have asked many people who do not know you; try again tomorrow")
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.CountRequestRequest{})
+	return nil
 }
 
 // waiting returns the number of requests that the owner hears of.

@@ -3,7 +3,8 @@
 // it, except that each person's own entity lists whom they follow.
 //
 // pages.go opens pages and lists who follows whom, following.go lets people in, asks the owner and
-// keeps others away, and counting.go keeps the numbers on people's cards.
+// keeps others away, and counting.go keeps the numbers on people's cards. minors.go ends follows
+// that began while somebody had a wrong age.
 package pages
 
 import (
@@ -33,6 +34,11 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 	entity.Query(avoids),
 	entity.Command(lead),
 	entity.Before(forgotten),
+
+	entity.After(ageChanged),
+	entity.Command(reviewFollowers),
+	entity.Query(ignored),
+	entity.Command(reviewFollowed),
 
 	entity.Command(count),
 	entity.Command(counted),
