@@ -73,7 +73,7 @@ func ClosedAt(v entity.Viewer, seq uint64) (users []string) {
 // now on. gone removes the dialog of the member.
 func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	info := Info.Edit(tx)
-	if peer := Peer(tx, m); gone && present(m) && peer != nil && succeeds(tx, peer) {
+	if gone && present(m) && facesSuccessor(tx, m) {
 		gone = false // It is the chat with an erased person again.
 		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
 	}
@@ -177,7 +177,7 @@ func peerOf(v entity.Viewer, m *pb.Member) uint32 {
 // somebody with the same user id was erased. Their sides are closed until they are turned.
 func Readmit(tx *entity.Tx, users ...string) {
 	info := Info.Edit(tx)
-	if info.Erased == 0 {
+	if info.Type != pb.Conversation_DIRECT || info.Erased == 0 {
 		return
 	}
 	for _, user := range users {
@@ -269,6 +269,12 @@ func upTo(all []*pb.Interval, seq uint64) (parts []*pb.Interval) {
 func succeeds(v entity.Viewer, m *pb.Member) bool {
 	peer := Peer(v, m)
 	return m.Number > 2 && peer != nil && peer.Number < m.Number
+}
+
+// facesSuccessor reports whether the other person succeeds somebody with whom a member had this conversation.
+func facesSuccessor(v entity.Viewer, m *pb.Member) bool {
+	peer := Peer(v, m)
+	return peer != nil && succeeds(v, peer)
 }
 
 // FirstDeleted returns the seq from which the messages of an event are really deleted. After Clear,

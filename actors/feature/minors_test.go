@@ -148,6 +148,15 @@ func TestACorrectedAgeOutlastsTheTokenThatWasWrong(t *testing.T) {
 	}
 }
 
+func TestACorrectionThatConfirmsAnAgeOutlastsALaterToken(t *testing.T) {
+	s := withAges(t)
+	kim, _ := s.born("kim", "2011-06-15")
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
+	if s.callInside(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.reports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.reports(kim).Band)
+	}
+}
+
 func TestAnErasedChildIsRefusedOnTheirDeviceAndNobodyElseIsErased(t *testing.T) {
 	s := withAges(t)
 	kim, again := caller(1, "kim"), caller(1, "kim2")

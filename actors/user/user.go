@@ -68,6 +68,18 @@ func RequireSelf(v entity.Viewer) error {
 	return nil
 }
 
+// RequireKnown returns an error unless this entity belongs to the user with an id. They need not have come
+// yet: others may have written to them.
+func RequireKnown(v entity.Viewer, id string) error {
+	if account, _ := Accounts.Get(v); id == "" || account.GetUserId() != id {
+		return Unknown(id)
+	}
+	return nil
+}
+
+// Unknown returns the refusal for a user who does not exist.
+func Unknown(id string) error { return entity.Errorf(entity.NotFound, "there is no user %s", id) }
+
 // SomebodyElse returns the person with a user id, who need not exist. It returns an error if
 // that is the caller.
 func SomebodyElse(v entity.Viewer, id string) (entity.Caller, error) {

@@ -117,7 +117,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 		return nil, err
 	}
 	if !user.Accounts.Has(tx) {
-		return nil, entity.Errorf(entity.NotFound, "there is no user %s", tx.Caller().User)
+		return nil, user.Unknown(tx.Caller().User)
 	}
 	if req.Operator && !req.Silent {
 		operators.Put(tx, &pb.OperatorExport{At: tx.Now().UnixMilli()})

@@ -151,10 +151,10 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	return &pb.Age{Band: pb.AgeBand_ADULT}
 }
 
-// set stores an age, if it is new, and sets the timer for its end.
+// set stores an age, if it is new or the first correction, and sets the timer for its end.
 func set(tx *entity.Tx, age *pb.Age) {
 	old, _ := user.Ages.Get(tx)
-	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil {
+	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
 	wasMinor, corrects := user.Minor(tx), age.Corrected

@@ -50,8 +50,8 @@ func said(v *entity.View, req *pb.SaidOfAgeRequest) (*pb.SaidOfAgeResponse, erro
 
 // declared returns a copy of what is known about the age of a user, which may be nothing.
 func declared(v entity.Viewer, id string) (*pb.Age, error) {
-	if account, _ := user.Accounts.Get(v); id == "" || account.GetUserId() != id {
-		return nil, entity.Errorf(entity.NotFound, "there is no user %s", id)
+	if err := user.RequireKnown(v, id); err != nil {
+		return nil, err
 	}
 	return user.Ages.Edit(v), requireAges(v)
 }
@@ -76,7 +76,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	}
 	age.Corrected = true
 	set(tx, age)
-	decide(tx, true)
+	decide(tx)
 	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
 	if user.Required(tx) != "" { // They may need a guardian now.
 		tx.Emit(&pb.UserRestricted{})
@@ -89,15 +89,15 @@ func dismiss(tx *entity.Tx, req *pb.DismissAgeReportsRequest) (*pb.DismissAgeRep
 		return nil, err
 	}
 	if user.AgeDoubts.Has(tx) {
-		decide(tx, false)
+		decide(tx)
 	}
 	return &pb.DismissAgeReportsResponse{}, nil
 }
 
 // decide ends the reports about the user, and keeps later ones from freezing them.
-func decide(tx *entity.Tx, corrected bool) {
+func decide(tx *entity.Tx) {
 	if age := user.Ages.Edit(tx); age.Band != pb.AgeBand_AGE_UNKNOWN {
-		age.Checked, age.Corrected = true, age.Corrected || corrected
+		age.Checked = true
 		user.Ages.Put(tx, age)
 	}
 	settle(tx)

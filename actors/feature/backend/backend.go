@@ -31,13 +31,13 @@ func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, e
 	return &pb.CreateUserResponse{Created: user.SignUp(tx)}, nil
 }
 
-// existing returns a copy of the account of a user.
+// existing returns a copy of the account of a user who was created, and not only named by others.
 func existing(v entity.Viewer, id string) (*pb.Account, error) {
 	account := user.Accounts.Edit(v)
-	if account.UserId != id || account.CreatedAt == 0 {
-		return nil, entity.Errorf(entity.NotFound, "there is no user %s", id)
+	if account.CreatedAt == 0 {
+		return nil, user.Unknown(id)
 	}
-	return account, nil
+	return account, user.RequireKnown(v, id)
 }
 
 func get(v *entity.View, req *pb.GetUserRequest) (*pb.GetUserResponse, error) {

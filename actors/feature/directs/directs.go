@@ -71,10 +71,13 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	mine, _ := conversation.Member(tx, me)
 	theirs, _ := conversation.Member(tx, other)
 	meets := mine == nil || theirs == nil // Also if one of them has the id of an erased person.
-	if exists {
-		if err := requirePair(tx, me, other); err != nil {
-			return nil, err
-		}
+	if exists && meets {
+		conversation.Readmit(tx, me, other)
+		mine, _ = conversation.Member(tx, me)
+		theirs, _ = conversation.Member(tx, other)
+	}
+	if exists && (conversation.Of(tx).Type != pb.Conversation_DIRECT || mine == nil || theirs == nil) { // The probability is 1 in 2^52.
+		return nil, entity.Errorf(entity.Conflict, "%s and %s cannot have a direct conversation: its number is already in use", me, other)
 	}
 	side := sideOf(tx, other, said)
 	if side == pb.Side_CLOSED && !silentRefusals.Of(tx) {
@@ -88,34 +91,18 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	case !meets:
 		return resp, reopen(tx, mine, theirs, side)
 	case exists:
-		return resp, meetAnew(tx, me, other, side, said.Asks)
+		return resp, meetAnew(tx, mine, theirs, side, said.Asks)
 	}
 	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()})
 	return resp, conversation.Meet(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
 }
 
 // meetAnew treats two people as strangers, although their ids have a conversation.
-func meetAnew(tx *entity.Tx, me, other string, side pb.Side, asks bool) error {
-	mine, _ := conversation.Member(tx, me)
+func meetAnew(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, asks bool) error {
 	if err := takePart(tx, mine); err != nil {
 		return err
 	}
-	theirs, _ := conversation.Member(tx, other)
 	return conversation.Introduce(tx, theirs, side, asks)
-}
-
-// requirePair returns an error if the number of the pair belongs to another conversation.
-// The probability is 1 in 2^52.
-func requirePair(tx *entity.Tx, a, b string) error {
-	if conversation.Of(tx).Type == pb.Conversation_DIRECT {
-		conversation.Readmit(tx, a, b)
-	}
-	first, _ := conversation.Member(tx, a)
-	second, _ := conversation.Member(tx, b)
-	if conversation.Of(tx).Type != pb.Conversation_DIRECT || first == nil || second == nil {
-		return entity.Errorf(entity.Conflict, "%s and %s cannot have a direct conversation: its number is already in use", a, b)
-	}
-	return nil
 }
 
 func deleted() error {

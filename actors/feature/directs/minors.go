@@ -19,16 +19,19 @@ func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 
 // review closes the conversations that the user has never answered, with people who could not begin one now.
 func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsResponse, error) {
-	account, _ := user.Accounts.Get(tx)
-	rows := 0
-	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: req.After}) {
-		if !d.Left && (d.Silent || d.Side == pb.Side_ASKED) && user.Ignores(tx, d.Peer, pb.Act_SEND_MESSAGE) {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.WardOffRequest{UserId: account.GetUserId()})
+	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	if err != nil {
+		return nil, err
+	}
+	me := user.Accounts.Edit(tx).UserId
+	dialogs, cursor := entity.TakePage(user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}), limit, func(k pb.DialogKey) uint64 { return k.Conversation })
+	for _, d := range dialogs {
+		if !d.Left && (d.Silent || d.Side == pb.Side_ASKED) && d.Peer != user.Erased && user.Ignores(tx, d.Peer, pb.Act_SEND_MESSAGE) {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(me, d.Peer)), &pb.WardOffRequest{UserId: me})
 		}
-		if rows++; rows == reviewedAtOnce {
-			tx.Continue(&pb.ReviewDirectsRequest{After: key.Conversation})
-			break
-		}
+	}
+	if cursor != "" {
+		tx.Continue(&pb.ReviewDirectsRequest{Cursor: cursor})
 	}
 	return &pb.ReviewDirectsResponse{}, nil
 }

@@ -14,10 +14,10 @@ var Feature = entity.Feature{Name: "marks", Parts: []entity.Part{
 }}
 
 func set(tx *entity.Tx, req *pb.SetMarkRequest) (*pb.SetMarkResponse, error) {
-	switch account, _ := user.Accounts.Get(tx); {
-	case account.GetUserId() != req.UserId || req.UserId == "":
-		return nil, entity.Errorf(entity.NotFound, "there is no user %s", req.UserId)
-	case pb.Mark_name[int32(req.Mark)] == "":
+	if err := user.RequireKnown(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	if pb.Mark_name[int32(req.Mark)] == "" {
 		return nil, entity.Errorf(entity.Invalid, "there is no mark %d", req.Mark)
 	}
 	if err := user.ValidateReason(req.Reason); err != nil {
