@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -276,7 +277,7 @@ func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action, operator func(
 	}
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
-		stream(ctx, write, func(what string, p any) {
+		stream(ctx, write, new(atomic.Int64), func(what string, p any) {
 			i.deps.Log.Error("a stream panicked", "of", what, "panic", fmt.Sprintf("%T", p))
 		})
 		return

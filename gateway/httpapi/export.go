@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -41,35 +42,86 @@ const (
 	// and 30 s: a slower client would keep others from downloading for hours.
 	leastRate   = 16 << 10
 	exportGrace = 30 * time.Second
+
+	// crowdedRate takes the place of leastRate when somebody finds no room who has not downloaded lately.
+	// 256 KiB: a mobile network has more, and whoever stalls chooses how large their copy is.
+	crowdedRate = 256 << 10
 )
 
 // exports are the downloads in progress: one for each person.
 type exports struct {
 	mu    sync.Mutex // guards the fields below
-	who   map[limit.User]bool
+	who   map[limit.User]*place
 	ended map[limit.User]time.Time // the downloads of the last exportAgain
 }
 
-func (e *exports) begin(who limit.User, now time.Time) *problem {
+// A place is taken by a download.
+type place struct {
+	began time.Time
+	bytes atomic.Int64
+	stop  func() // ends the download
+
+	// exports.mu guards these.
+	replaces *place // a slow download that is not stopped yet
+	replaced bool   // another download has the place
+}
+
+// begin gives somebody a place, which may be that of a slow download: see makeRoom.
+func (e *exports) begin(who limit.User, mine *place) *problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.ended, func(_ limit.User, at time.Time) bool { return now.Sub(at) >= exportAgain })
+	maps.DeleteFunc(e.ended, func(_ limit.User, at time.Time) bool { return mine.began.Sub(at) >= exportAgain })
+	_, again := e.ended[who]
 	most := maxExports
-	if _, again := e.ended[who]; again {
+	if again {
 		most /= 2
 	}
-	switch {
-	case e.who[who]:
+	switch taken, slow := e.crowd(who.Tenant, mine.began); {
+	case e.who[who] != nil:
 		return refuse(entity.Conflict, "a copy is being downloaded already; wait until that has ended")
-	case len(e.who) >= most && e.has(who.Tenant):
+	case taken < most || !e.has(who.Tenant):
+	case slow != nil && !again:
+		mine.replaces, slow.replaced = slow, true
+	default:
 		p := refuse(entity.Overloaded, "other people are downloading theirs; try again in some minutes")
 		p.retryAfter = time.Minute
 		return p
-	case e.who == nil:
-		e.who, e.ended = map[limit.User]bool{}, map[limit.User]time.Time{}
 	}
-	e.who[who] = true
+	if e.who == nil {
+		e.who, e.ended = map[limit.User]*place{}, map[limit.User]time.Time{}
+	}
+	e.who[who] = mine
 	return nil
+}
+
+// makeRoom ends the download whose place another one has got, if there is one.
+func (e *exports) makeRoom(mine *place) {
+	e.mu.Lock()
+	slow := mine.replaces
+	mine.replaces = nil
+	e.mu.Unlock()
+	if slow != nil {
+		slow.stop()
+	}
+}
+
+// crowd counts the places that are taken, and returns the tenant's download that is furthest behind
+// crowdedRate, or nil. e.mu is held.
+func (e *exports) crowd(t entity.Tenant, now time.Time) (taken int, slow *place) {
+	for who, p := range e.who {
+		if p.replaced {
+			continue
+		}
+		if taken++; who.Tenant == t && due(p.began, p.bytes.Load(), crowdedRate).Before(now) {
+			slow, now = p, due(p.began, p.bytes.Load(), crowdedRate)
+		}
+	}
+	return taken, slow
+}
+
+// due returns by when a download has to be further than some bytes, at a rate in bytes per second.
+func due(began time.Time, bytes, rate int64) time.Time {
+	return began.Add(exportGrace + time.Duration(bytes/rate)*time.Second)
 }
 
 // has reports whether somebody of a tenant is downloading. e.mu is held.
@@ -86,6 +138,9 @@ func (e *exports) has(t entity.Tenant) bool {
 func (e *exports) end(who limit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if slow := e.who[who].replaces; slow != nil {
+		slow.replaced = false
+	}
 	if delete(e.who, who); !at.IsZero() {
 		e.ended[who] = at
 	}
@@ -106,19 +161,22 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
 	}
 	user := limit.UserOf(x.caller)
-	if p := d.exports.begin(user, time.Now()); p != nil {
+	c := x.ctx.Conn()
+	mine := &place{began: time.Now(), stop: func() { _ = c.Close() }} // It may be closed already.
+	if p := d.exports.begin(user, mine); p != nil {
 		return p
 	}
 	if err := exporter.Permit(x.caller); err != nil {
 		d.exports.end(user, time.Time{})
 		return refusal(entity.Public(err))
 	}
+	d.exports.makeRoom(mine) // Only now, so that nobody stops others without having a copy.
 	allowed := d.stillAllowed(x)
 	language := languageOf(string(x.ctx.Request.Header.Peek(fasthttp.HeaderAcceptLanguage)))
 	stream(x.ctx, func(to io.Writer) error {
 		defer func() { d.exports.end(user, time.Now()) }()
 		return exporter.Export(to, x.caller, language, allowed)
-	}, d.panicked)
+	}, &mine.bytes, d.panicked)
 	return nil
 }
 
@@ -132,7 +190,8 @@ func languageOf(accept string) string {
 
 // stream answers with a ZIP file that write writes, in another goroutine. If write fails, the
 // connection is closed before the end of the response, so that no client takes the file for whole.
-func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, panicked func(string, any)) {
+// sent counts its bytes.
+func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, sent *atomic.Int64, panicked func(string, any)) {
 	r, w := io.Pipe()
 	go func() { // It ends when the response has ended, because then r is closed.
 		err := error(nil)
@@ -147,7 +206,7 @@ func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, panicked f
 	}()
 	ctx.SetContentType("application/zip")
 	ctx.Response.Header.Set(fasthttp.HeaderContentDisposition, `attachment; filename="kith.zip"`)
-	ctx.SetBodyStream(&download{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now()}, -1)
+	ctx.SetBodyStream(&download{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now(), bytes: sent}, -1)
 }
 
 // A download is the body of a response that may take long, but not for ever.
@@ -155,20 +214,19 @@ type download struct {
 	*io.PipeReader
 	conn  *conn
 	began time.Time
-	bytes int64
+	bytes *atomic.Int64
 }
 
 // Read implements io.Reader.
 func (b *download) Read(to []byte) (int, error) {
-	if b.bytes == 0 {
+	if b.bytes.Load() == 0 {
 		b.conn.work() // The handler has returned already.
 	}
-	until := b.began.Add(exportGrace + time.Duration(b.bytes/leastRate)*time.Second)
-	if err := b.conn.SetWriteDeadline(until); err != nil {
+	if err := b.conn.SetWriteDeadline(due(b.began, b.bytes.Load(), leastRate)); err != nil {
 		return 0, err
 	}
 	n, err := b.PipeReader.Read(to)
-	b.bytes += int64(n)
+	b.bytes.Add(int64(n))
 	return n, err
 }
 

@@ -130,9 +130,9 @@ func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports) {
-		e.begin(limit.User{Tenant: 1, Number: i}, now)
+		e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now})
 	}
-	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}, now), e.begin(limit.User{Tenant: 2, Number: 2}, now); first != nil || second == nil {
+	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}, &place{began: now}), e.begin(limit.User{Tenant: 2, Number: 2}, &place{began: now}); first != nil || second == nil {
 		t.Errorf("another tenant gets %v and %v, want one download", first, second)
 	}
 }
@@ -143,18 +143,74 @@ func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
 	now := time.Now()
 	for range 2 {
 		for i := range uint64(2 * maxExports) {
-			if who := (limit.User{Tenant: 1, Number: i}); e.begin(who, now) == nil {
+			if who := (limit.User{Tenant: 1, Number: i}); e.begin(who, &place{began: now}) == nil {
 				e.end(who, now)
 			}
 		}
 	}
 	for i := range uint64(2 * maxExports) {
-		e.begin(limit.User{Tenant: 1, Number: i}, now)
+		e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now})
 	}
-	if p := e.begin(limit.User{Tenant: 1, Number: 100}, now); p != nil {
+	if p := e.begin(limit.User{Tenant: 1, Number: 100}, &place{began: now}); p != nil {
 		t.Errorf("somebody else gets %v", p.Detail)
 	}
-	if p := e.begin(limit.User{Tenant: 1, Number: 7}, now.Add(exportAgain)); p != nil || len(e.ended) > 0 {
+	if p := e.begin(limit.User{Tenant: 1, Number: 7}, &place{began: now.Add(exportAgain)}); p != nil || len(e.ended) > 0 {
 		t.Errorf("later one of them gets %v, and %d are remembered", p, len(e.ended))
+	}
+}
+
+// They read just fast enough for leastRate, and their copies are large.
+func TestASlowDownloadGivesWayToSomebodyWhoWaits(t *testing.T) {
+	w := start(t, nil)
+	w.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
+		for err == nil && who.User != "ann" {
+			_, err = to.Write(make([]byte, 1<<20))
+		}
+		return err
+	}
+	slow := map[string]*http.Response{}
+	for _, user := range []string{"bob", "cat", "dan", "eve"} {
+		slow[user] = w.export(t, user)
+	}
+	if got := w.export(t, "ann").StatusCode; got != http.StatusServiceUnavailable {
+		t.Fatalf("ann gets %d while nobody is behind", got)
+	}
+	w.door.exports.mu.Lock()
+	for _, p := range w.door.exports.who {
+		p.began = p.began.Add(-time.Hour)
+	}
+	w.door.exports.mu.Unlock()
+
+	w.copies.permit = func() error { return entity.Errorf(entity.NotFound, "there is no copy") }
+	for range maxExports + 1 {
+		if got := w.export(t, "fay").StatusCode; got != http.StatusNotFound {
+			t.Fatalf("somebody without a copy gets %d", got)
+		}
+	}
+	w.copies.permit = nil
+	if got := w.export(t, "ann").StatusCode; got != http.StatusOK {
+		t.Fatalf("ann gets %d, although all are behind", got)
+	}
+	broken := 0
+	for _, resp := range slow {
+		if _, err := io.CopyN(io.Discard, resp.Body, 64<<20); err != nil { // More than buffers hold.
+			broken++
+		}
+	}
+	if broken != 1 {
+		t.Errorf("%d downloads were stopped, want 1", broken)
+	}
+}
+
+func TestWhoHasGivenWayStopsNobody(t *testing.T) {
+	var e exports
+	now := time.Now()
+	for i := range uint64(maxExports + 1) {
+		if e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now}); i == 0 {
+			e.end(limit.User{Tenant: 1}, now)
+		}
+	}
+	if e.begin(limit.User{Tenant: 1}, &place{began: now.Add(time.Minute)}) == nil {
+		t.Error("they take the place of somebody else")
 	}
 }
