@@ -2,8 +2,13 @@ package cli
 
 import (
 	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -132,6 +137,30 @@ func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	}
 	if _, err := subject("a.b.c"); err == nil {
 		t.Error("a.b.c is somebody's token")
+	}
+}
+
+func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
+	var called atomic.Bool
+	squatter := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { called.Store(true) }))
+	defer squatter.Close()
+	s := serve(t, t.TempDir())
+	flags := s.as("ann", "")
+	flags.Set = append(flags.Set, "listen.ws="+squatter.Listener.Addr().String(), "operator.socket="+filepath.Join(t.TempDir(), "stopped"))
+	_, err := flags.call(t.Context(), "Dialogs.List", []byte("{}"))
+	if called.Load() || err == nil || !strings.Contains(err.Error(), "no server runs") {
+		t.Errorf("the port was called: %v; the error is %v", called.Load(), err)
+	}
+}
+
+// Whoever may write to the working directory, such as /tmp, can own the folder "data" there.
+func TestTheOwnerOfTheDefaultFolderIsNotBelieved(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "kith.toml")
+	must(t, os.WriteFile(file, nil, 0o600))
+	for want, flags := range map[string]AdminFlags{"": {}, "data": {File: file}, "/var/lib/kith": {Set: []string{"data_dir=/var/lib/kith"}}} {
+		if got := flags.namedDataDir(); got != want {
+			t.Errorf("with %+v the owner of %q is believed, want %q", flags, got, want)
+		}
 	}
 }
 

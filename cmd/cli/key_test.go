@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/gateway/httpapi"
 )
@@ -94,6 +95,17 @@ func TestABackEndManagesItsUsers(t *testing.T) {
 	s.request(t, "Devices.List", `{}`, dan...).want(t, 401, "")
 	s.request(t, "Accounts.Delete", `{"user_id":"dan"}`, asDan...).want(t, 200, "")
 	s.request(t, "Users.Create", `{"user_id":"dan"}`, app...).want(t, 404, "deleted")
+}
+
+func TestAKeyThatModeratesErasesNobody(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13")
+	with := func(scope string) []string {
+		return bearer(s.key(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
+	}
+	users, child := with("users"), `{"user_id":"dan","birth_date":"`+time.Now().AddDate(-5, 0, 0).Format(time.DateOnly)+`","erase":true}`
+	s.request(t, "Users.Create", `{"user_id":"dan"}`, users...).want(t, 200, "created")
+	s.request(t, "Ages.Correct", child, with("moderate")...).want(t, 403, "the scope users")
+	s.request(t, "Ages.Correct", child, users...).want(t, 200, "")
 }
 
 // Each method is called with an empty request, which must not break it either.
