@@ -116,11 +116,27 @@ func (w *writer) index() error {
 		m = m.raw("</span></a></li>")
 	}
 	m = m.raw("</ul><h2>").text(w.say("What is stored about you")).raw(`</h2><ul class="list">`)
-	for _, s := range w.you.sections {
-		m = m.raw(`<li><a href="you/`).number(uint64(s.page)).raw(`.html#`).text(s.anchor).raw(`"><b>`).text(s.title).raw(`</b><span class="soft">`).text(s.reason).raw("</span></a></li>")
-	}
+	m = m.contents(w.you.sections)
 	m = m.raw(`</ul><footer>`).text(w.say("Beside each page is a file for programs, which ends with .json. The file manifest.json has the checksums of all files.")).raw("</footer>")
 	return w.files.both("index", m.end(), struct {
 		Chats []chat `json:"chats"`
 	}{w.chats})
+}
+
+// contents appends an item for each title, with a link to each section that has it.
+func (m markup) contents(all []section) markup {
+	for i, first := range all {
+		same := func(s section) bool { return s.title == first.title }
+		if slices.IndexFunc(all, same) < i {
+			continue
+		}
+		m = m.raw(`<li class="titled"><b>`).text(first.title).raw("</b>")
+		for _, s := range all[i:] {
+			if same(s) {
+				m = m.raw(`<a class="soft" href="you/`).number(uint64(s.page)).raw(`.html#`).text(s.anchor).raw(`">`).text(s.reason).raw("</a>")
+			}
+		}
+		m = m.raw("</li>")
+	}
+	return m
 }

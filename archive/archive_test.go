@@ -160,6 +160,22 @@ func TestTextsDoNoHarm(t *testing.T) {
 	}
 }
 
+func TestTheIndexHasEachTitleOnceAndLeadsToAllSections(t *testing.T) {
+	s := newTown(t)
+	ab := do[*pb.OpenDirectResponse](s, "ann", "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
+	s.say("ann", ab, "hello")
+	files := s.copyFor("ann", "en")
+	index := files["index.html"]
+	for _, found := range regexp.MustCompile(`<section id="(\w+)"><h2>([^<]+)`).FindAllStringSubmatch(files["you/1.html"], -1) {
+		if n := strings.Count(index, "<b>"+found[2]+"</b>"); n != 1 || !strings.Contains(index, "#"+found[1]+`"`) {
+			t.Errorf("the index has %s %d times, want once, and a link to %s", found[2], n, found[1])
+		}
+	}
+	if n := strings.Count(files["you/1.html"], "<h2>Dialogs</h2>"); n < 2 {
+		t.Errorf("%d sections share the title Dialogs, want several", n)
+	}
+}
+
 func TestWhatOthersWroteInAProtectedConversationStaysThere(t *testing.T) {
 	s := newTown(t)
 	ab := do[*pb.OpenDirectResponse](s, "ann", "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId

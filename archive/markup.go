@@ -69,6 +69,7 @@ const style = `:root{color-scheme:light dark;--page:light-dark(#fff,#151a19);--w
 	`.lead{font-size:17px;line-height:25px}.soft,time,footer{color:var(--soft)}time,footer{font-size:13px}footer{margin-top:40px}` +
 	`.list{list-style:none;padding:0;border:1px solid var(--line);border-radius:12px}.list li+li{border-top:1px solid var(--line)}` +
 	`.list a{display:flex;flex-wrap:wrap;justify-content:space-between;gap:0 16px;padding:10px 14px;color:inherit}.list b{font-weight:550}.list .soft{font-size:13px}` +
+	`.titled{padding:10px 14px}.titled a{padding:2px 0;color:var(--accent)}` +
 	`.day{text-align:center;margin:24px 0 8px;color:var(--soft);font-size:13px}` +
 	`article{width:fit-content;max-width:88%;margin:4px 0;padding:7px 12px;border-radius:14px;background:var(--well)}article.mine{margin-inline-start:auto;background:var(--mine)}` +
 	`article header{display:flex;gap:10px;align-items:baseline;font-size:13px}article header b{color:var(--accent)}article p{white-space:pre-wrap}article i{color:var(--soft)}` +
