@@ -29,6 +29,8 @@ type Policy struct {
 	Name string
 	// Terms are the texts that users accept; nil: there are none.
 	Terms *Terms
+	// RunBy says who runs the server and how to reach them, in one line for users.
+	RunBy string
 
 	values [maxPolicyKeys]int64 // by the number of a key
 }

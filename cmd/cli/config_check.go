@@ -26,6 +26,9 @@ const tenantRule = "1 to 32 lower-case letters, digits and hyphens, and not begi
 // maxAudienceBytes bounds an audience. 256: it is a name or a URL.
 const maxAudienceBytes = 256
 
+// maxRunByBytes bounds run_by. 512: a name and an address or two.
+const maxRunByBytes = 512
+
 // checker collects the errors in a configuration.
 type checker struct{ errs []error }
 
@@ -146,6 +149,9 @@ func (c Config) checkTenants(k *checker) {
 		}
 		if len(t.Audience) > maxAudienceBytes {
 			k.refuse("%s.audience has %d bytes; it may have at most %d", key, len(t.Audience), maxAudienceBytes)
+		}
+		if len(t.RunBy) > maxRunByBytes {
+			k.refuse("%s.run_by has %d bytes; it may have at most %d", key, len(t.RunBy), maxRunByBytes)
 		}
 		k.lines(key+".policy: ", t.Policy.Validate())
 		t.checkAccounts(k, key)

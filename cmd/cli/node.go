@@ -471,7 +471,7 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 		if err != nil {
 			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
-		t.Policy.Terms = terms
+		t.Policy.Terms, t.Policy.RunBy = terms, t.RunBy
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

@@ -94,7 +94,7 @@ story('friends get a star and tags, which sort them on every device', async (wor
 });
 
 story('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
-  const server = await Server.start(...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map((s) => `tenants.demo.policy.${s}`));
+  const server = await Server.start(...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map((s) => `tenants.demo.policy.${s}`), 'tenants.demo.run_by=help@harbour.example');
   const pages = [];
   const open = async (url) => {
     const page = await shared.browser.newPage({ locale: 'en' });
@@ -120,6 +120,7 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
     await mum.keyboard.press('Enter');
     await mum.getByText('has your report').waitFor();
     await kid.getByRole('heading', { name: 'Your age is being checked' }).waitFor();
+    await kid.getByText('help@harbour.example').waitFor();
 
     const operator = await open(server.operate('console'));
     await operator.getByRole('link', { name: 'may be too young' }).click();

@@ -74,7 +74,9 @@ func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsRe
 		return nil, err
 	}
 	account, _ := user.Accounts.Get(v)
-	return &pb.RequirementsResponse{Requirements: user.Requirements(v), AccountEndsAt: account.GetLeavesAt(), SuspendedFor: account.GetSuspendedFor()}, nil
+	return &pb.RequirementsResponse{
+		Requirements: user.Requirements(v), AccountEndsAt: account.GetLeavesAt(), SuspendedFor: account.GetSuspendedFor(), RunBy: v.Policy().RunBy,
+	}, nil
 }
 
 // note stores the description of the caller's device, and reports whether the device is new.

@@ -13,17 +13,17 @@ import { Accept } from './terms.tsx';
 import { say } from './words.ts';
 
 /** Each step has what its page shows. */
-type Step = { is: 'BE_REINSTATED'; reason: string } | { is: 'DECLARE_AGE'; country: boolean } | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
+type Step = { is: 'BE_REINSTATED'; reason: string; runBy: string } | { is: 'DECLARE_AGE'; country: boolean } | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number; runBy: string } | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse } | { is: 'HAVE_GUARDIAN'; code: string; until: number } | { is: 'KEEP_ACCOUNT'; until: number };
 
 /** next is what is to be done now; undefined: nothing is left. */
 async function next(): Promise<Step | undefined> {
-  const { requirements: [is] = [], account_ends_at = 0, suspended_for = '' } = await knock('Devices.Requirements', {});
+  const { requirements: [is] = [], account_ends_at = 0, suspended_for = '', run_by: runBy = '' } = await knock('Devices.Requirements', {});
   switch (is) {
-    case 'BE_REINSTATED': return { is, reason: suspended_for };
+    case 'BE_REINSTATED': return { is, runBy, reason: suspended_for };
     case 'KEEP_ACCOUNT': return { is, until: account_ends_at };
     case 'DECLARE_AGE': return { is, country: Boolean((await knock('Ages.Get', {})).country_asked) };
-    case 'HAVE_AGE_CHECKED': return { is, until: (await knock('Ages.Get', {})).frozen_until ?? 0 };
-    case 'BE_OLDER': return { is, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
+    case 'HAVE_AGE_CHECKED': return { is, runBy, until: (await knock('Ages.Get', {})).frozen_until ?? 0 };
+    case 'BE_OLDER': return { is, runBy, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
     case 'ACCEPT_TERMS': return { is, terms: await knock('Terms.Get', { language: language.value }) };
     case 'HAVE_GUARDIAN': {
       const { code = '', expires_at = 0 } = await knock('Guardians.Invite', { request_id: random() });
@@ -43,16 +43,17 @@ export function Required() {
   };
   useEffect(() => go(Promise.resolve()), []);
   const step = now.value;
+  const runBy = step && 'runBy' in step && step.runBy && <p class="soft">{say.runBy} <bdi>{step.runBy}</bdi></p>;
   return (
     <>
-      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p></>}
+      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p>{runBy}</>}
       {step?.is === 'KEEP_ACCOUNT' && <>
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
       </>}
       {step?.is === 'DECLARE_AGE' && <Age country={step.country} declare={(birth_date, country) => go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))} />}
-      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p><button class="button main" onClick={() => go(Promise.resolve())}>{say.lookAgain}</button></>}
-      {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p></>}
+      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p>{runBy}<button class="button main" onClick={() => go(Promise.resolve())}>{say.lookAgain}</button></>}
+      {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p>{runBy}</>}
       {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>
         <h1>{say.needGuardian}</h1><p class="soft">{say.needGuardianSays}</p>

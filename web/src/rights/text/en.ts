@@ -7,6 +7,7 @@ export const en = {
   onlyAgeGroup: 'This server asks everybody. It keeps only your age group, not the date.',
   onlyAgeGroupNoCountry: 'This server asks everybody. It keeps only your age group, neither the date nor the country.',
   whereYouLive: 'Where do you live?',
+  runBy: 'If this is a mistake, ask whoever runs this server:',
   frozen: 'Your age is being checked',
   frozenSays: (when: string) => `People who know you say that you are too young for this server. Whoever runs it decides. If they do not, you can go on then: ${when}.`,
   lookAgain: 'Look again',

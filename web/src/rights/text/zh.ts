@@ -9,6 +9,7 @@ export const zh: Words = {
   onlyAgeGroup: '此服务器会询问每个人。它只保存你的年龄段，不保存日期。',
   onlyAgeGroupNoCountry: '此服务器会询问每个人。它只保存你的年龄段，不保存日期和国家或地区。',
   whereYouLive: '你住在哪里？',
+  runBy: '如有错误，请联系此服务器的管理员：',
   frozen: '正在核实你的年龄',
   frozenSays: (when: string) => `认识你的人说你未达到此服务器的年龄要求。服务器的管理员会作出决定。如果没有决定，你可在此时间后继续使用：${when}。`,
   lookAgain: '重新查看',
