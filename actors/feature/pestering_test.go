@@ -133,6 +133,18 @@ func TestRequestsToFollowAndToWriteShareOneRation(t *testing.T) {
 	s.follow(eve, "bob")
 }
 
+func TestARequestIsListedOnlyWhenItHasAMessage(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	chat := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
+	for want := range 2 {
+		if got := do[*pb.ListDialogsResponse](s, bob, "Dialogs.List", &pb.ListDialogsRequest{Requests: true}).Dialogs; len(got) != want {
+			t.Errorf("bob has %d requests after %d messages", len(got), want)
+		}
+		s.send(ann, chat, "hello")
+	}
+}
+
 func TestWhoIsBlockedSeesNoTypingInAGroup(t *testing.T) {
 	s := newServer(t)
 	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")

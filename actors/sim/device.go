@@ -315,7 +315,10 @@ func (d *driver) compareDevices() {
 // compareDevice compares the final copy of a device with the real conversations and with a
 // list of dialogs.
 func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) string {
-	if got, want := slices.Sorted(maps.Keys(dev.has)), slices.Sorted(maps.Keys(list)); !slices.Equal(got, want) {
+	got := slices.DeleteFunc(slices.Sorted(maps.Keys(dev.has)), func(id uint64) bool { 
+		return o.talk(entity.Conversation(dev.owner.Tenant, id)).emptyRequest(dev.owner.User)
+	})
+	if want := slices.Sorted(maps.Keys(list)); !slices.Equal(got, want) {
 		return fmt.Sprintf("it has the dialogs %v, want %v", got, want)
 	}
 	for id, item := range list {

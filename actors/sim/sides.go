@@ -258,6 +258,17 @@ func (t *talk) sideOf(user string) (side pb.Side, listed bool) {
 	}
 }
 
+// emptyRequest reports whether somebody is asked by a person who has not written to them. No list has that dialog.
+func (t *talk) emptyRequest(user string) bool {
+	for seq := range t.said {
+		if t.may(user, seq) {
+			return false
+		}
+	}
+	side, _ := t.sideOf(user)
+	return side == pb.Side_ASKED
+}
+
 // blocks compares the sides with whom people have blocked, when nothing is pending any more.
 func (o *oracle) blocks() string {
 	for ref, t := range o.conversations {

@@ -101,7 +101,10 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 		if err != nil { // The user is not, or no longer, a member; the conversation will tell the dialog.
 			seen = &pb.GlanceResponse{}
 		}
-		if asks && totals != nil && seen.At != 0 { // Otherwise the other person has not written yet.
+		if asks && seen.At == 0 && !damaged(err) { // The other person has not written yet.
+			continue
+		}
+		if asks && totals != nil {
 			totals.Requests++
 		}
 		if !shown {
