@@ -1512,7 +1512,7 @@ type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
 	BecameMinor   bool                   `protobuf:"varint,2,opt,name=became_minor,json=becameMinor,proto3" json:"became_minor,omitempty"`      // They were not known to be one. What strangers have begun with them ends.
-	PosedAsMinor  bool                   `protobuf:"varint,3,opt,name=posed_as_minor,json=posedAsMinor,proto3" json:"posed_as_minor,omitempty"` // A correction says that they are an adult. Their friendships with minors end.
+	PosedAsMinor  bool                   `protobuf:"varint,3,opt,name=posed_as_minor,json=posedAsMinor,proto3" json:"posed_as_minor,omitempty"` // A correction says that they are an adult. They stop being a friend or a follower of minors.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -167,9 +167,11 @@ type FormerItem struct {
 	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like until.
 	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	// Ask whether it was them. The device that has made the change asks some hours later, as for a reminder.
-	Warn          bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warn bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
+	// The account still has the address or the number. The change is a second password, where there was none.
+	SecondPassword bool `protobuf:"varint,6,opt,name=second_password,json=secondPassword,proto3" json:"second_password,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FormerItem) Reset() {
@@ -233,6 +235,13 @@ func (x *FormerItem) GetUntil() int64 {
 func (x *FormerItem) GetWarn() bool {
 	if x != nil {
 		return x.Warn
+	}
+	return false
+}
+
+func (x *FormerItem) GetSecondPassword() bool {
+	if x != nil {
+		return x.SecondPassword
 	}
 	return false
 }
@@ -1479,14 +1488,15 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x10number_confirmed\x18\x06 \x01(\bR\x0fnumberConfirmed\x126\n" +
 	"\n" +
 	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\x12+\n" +
-	"\x06former\x18\b \x03(\v2\x13.kith.v1.FormerItemR\x06former\"\x90\x01\n" +
+	"\x06former\x18\b \x03(\v2\x13.kith.v1.FormerItemR\x06former\"\xb9\x01\n" +
 	"\n" +
 	"FormerItem\x12)\n" +
 	"\x03way\x18\x01 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x17\n" +
 	"\aleft_at\x18\x03 \x01(\x03R\x06leftAt\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
-	"\x04warn\x18\x05 \x01(\bR\x04warn\"|\n" +
+	"\x04warn\x18\x05 \x01(\bR\x04warn\x12'\n" +
+	"\x0fsecond_password\x18\x06 \x01(\bR\x0esecondPassword\"|\n" +
 	"\x0eCredentialItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
 	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +

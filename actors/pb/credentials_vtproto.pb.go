@@ -87,6 +87,7 @@ func (m *FormerItem) CloneVT() *FormerItem {
 	r.LeftAt = m.LeftAt
 	r.Until = m.Until
 	r.Warn = m.Warn
+	r.SecondPassword = m.SecondPassword
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -703,6 +704,16 @@ func (m *FormerItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SecondPassword {
+		i--
+		if m.SecondPassword {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.Warn {
 		i--
@@ -1949,6 +1960,9 @@ func (m *FormerItem) SizeVT() (n int) {
 	if m.Warn {
 		n += 2
 	}
+	if m.SecondPassword {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2814,6 +2828,26 @@ func (m *FormerItem) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Warn = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SecondPassword", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.SecondPassword = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -135,6 +135,7 @@ type RequirementsResponse struct {
 	Requirements  []Requirement          `protobuf:"varint,1,rep,packed,name=requirements,proto3,enum=kith.v1.Requirement" json:"requirements,omitempty"` // In the order in which an app should show them.
 	AccountEndsAt int64                  `protobuf:"varint,2,opt,name=account_ends_at,json=accountEndsAt,proto3" json:"account_ends_at,omitempty"`        // Only with KEEP_ACCOUNT: when it is too late, in Unix milliseconds.
 	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`              // Only with BE_REINSTATED: the reason.
+	RunBy         string                 `protobuf:"bytes,4,opt,name=run_by,json=runBy,proto3" json:"run_by,omitempty"`                                   // Who runs the server and how to reach them, if they have said it (the setting run_by).
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +187,13 @@ func (x *RequirementsResponse) GetAccountEndsAt() int64 {
 func (x *RequirementsResponse) GetSuspendedFor() string {
 	if x != nil {
 		return x.SuspendedFor
+	}
+	return ""
+}
+
+func (x *RequirementsResponse) GetRunBy() string {
+	if x != nil {
+		return x.RunBy
 	}
 	return ""
 }
@@ -1221,11 +1229,12 @@ var File_actors_feature_devices_devices_proto protoreflect.FileDescriptor
 const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\n" +
 	"$actors/feature/devices/devices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x15\n" +
-	"\x13RequirementsRequest\"\x9d\x01\n" +
+	"\x13RequirementsRequest\"\xb4\x01\n" +
 	"\x14RequirementsResponse\x128\n" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
 	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\x12#\n" +
-	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"\xdc\x01\n" +
+	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x15\n" +
+	"\x06run_by\x18\x04 \x01(\tR\x05runBy\"\xdc\x01\n" +
 	"\x14ConnectDeviceRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +

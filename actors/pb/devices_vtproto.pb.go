@@ -43,6 +43,7 @@ func (m *RequirementsResponse) CloneVT() *RequirementsResponse {
 	r := new(RequirementsResponse)
 	r.AccountEndsAt = m.AccountEndsAt
 	r.SuspendedFor = m.SuspendedFor
+	r.RunBy = m.RunBy
 	if rhs := m.Requirements; rhs != nil {
 		tmpContainer := make([]Requirement, len(rhs))
 		copy(tmpContainer, rhs)
@@ -464,6 +465,13 @@ func (m *RequirementsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.RunBy) > 0 {
+		i -= len(m.RunBy)
+		copy(dAtA[i:], m.RunBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.RunBy)))
+		i--
+		dAtA[i] = 0x22
 	}
 	if len(m.SuspendedFor) > 0 {
 		i -= len(m.SuspendedFor)
@@ -1444,6 +1452,10 @@ func (m *RequirementsResponse) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	l = len(m.RunBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2008,6 +2020,38 @@ func (m *RequirementsResponse) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.SuspendedFor = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 4:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RunBy", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.RunBy = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -35,7 +35,7 @@ type ListDialogsRequest struct {
 	Totals      bool                   `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`                              // Also return the totals of unread messages in all dialogs.
 	People      bool                   `protobuf:"varint,6,opt,name=people,proto3" json:"people,omitempty"`                              // Also return the cards of the people in this page.
 	// Return the requests instead: conversations with people who need the caller's consent to write
-	// to them. `archived` is then ignored.
+	// to them, and have written something. `archived` is then ignored.
 	Requests bool `protobuf:"varint,7,opt,name=requests,proto3" json:"requests,omitempty"`
 	// Return the hidden dialogs instead, archived or not. They are in no other list.
 	Hidden        bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`

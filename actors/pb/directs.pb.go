@@ -616,6 +616,78 @@ func (x *MayRequestResponse) GetYes() bool {
 	return false
 }
 
+type CountRequestRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountRequestRequest) Reset() {
+	*x = CountRequestRequest{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountRequestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountRequestRequest) ProtoMessage() {}
+
+func (x *CountRequestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountRequestRequest.ProtoReflect.Descriptor instead.
+func (*CountRequestRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{12}
+}
+
+type CountRequestResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountRequestResponse) Reset() {
+	*x = CountRequestResponse{}
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountRequestResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountRequestResponse) ProtoMessage() {}
+
+func (x *CountRequestResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountRequestResponse.ProtoReflect.Descriptor instead.
+func (*CountRequestResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
+}
+
 // ShutDirectRequest names the other person. The caller is the one who has changed their mind.
 type ShutDirectRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -629,7 +701,7 @@ type ShutDirectRequest struct {
 
 func (x *ShutDirectRequest) Reset() {
 	*x = ShutDirectRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +713,7 @@ func (x *ShutDirectRequest) String() string {
 func (*ShutDirectRequest) ProtoMessage() {}
 
 func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[12]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +726,7 @@ func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutDirectRequest.ProtoReflect.Descriptor instead.
 func (*ShutDirectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ShutDirectRequest) GetUserId() string {
@@ -693,7 +765,7 @@ type ShutDirectResponse struct {
 
 func (x *ShutDirectResponse) Reset() {
 	*x = ShutDirectResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +777,7 @@ func (x *ShutDirectResponse) String() string {
 func (*ShutDirectResponse) ProtoMessage() {}
 
 func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[13]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,19 +790,19 @@ func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShutDirectResponse.ProtoReflect.Descriptor instead.
 func (*ShutDirectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
 }
 
 type ReviewDirectsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // The last conversation of the page before.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReviewDirectsRequest) Reset() {
 	*x = ReviewDirectsRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +814,7 @@ func (x *ReviewDirectsRequest) String() string {
 func (*ReviewDirectsRequest) ProtoMessage() {}
 
 func (x *ReviewDirectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,14 +827,14 @@ func (x *ReviewDirectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewDirectsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewDirectsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *ReviewDirectsRequest) GetAfter() uint64 {
+func (x *ReviewDirectsRequest) GetCursor() string {
 	if x != nil {
-		return x.After
+		return x.Cursor
 	}
-	return 0
+	return ""
 }
 
 type ReviewDirectsResponse struct {
@@ -773,7 +845,7 @@ type ReviewDirectsResponse struct {
 
 func (x *ReviewDirectsResponse) Reset() {
 	*x = ReviewDirectsResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +857,7 @@ func (x *ReviewDirectsResponse) String() string {
 func (*ReviewDirectsResponse) ProtoMessage() {}
 
 func (x *ReviewDirectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +870,7 @@ func (x *ReviewDirectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewDirectsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewDirectsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{17}
 }
 
 type WardOffRequest struct {
@@ -810,7 +882,7 @@ type WardOffRequest struct {
 
 func (x *WardOffRequest) Reset() {
 	*x = WardOffRequest{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -822,7 +894,7 @@ func (x *WardOffRequest) String() string {
 func (*WardOffRequest) ProtoMessage() {}
 
 func (x *WardOffRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[16]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,7 +907,7 @@ func (x *WardOffRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WardOffRequest.ProtoReflect.Descriptor instead.
 func (*WardOffRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WardOffRequest) GetUserId() string {
@@ -854,7 +926,7 @@ type WardOffResponse struct {
 
 func (x *WardOffResponse) Reset() {
 	*x = WardOffResponse{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +938,7 @@ func (x *WardOffResponse) String() string {
 func (*WardOffResponse) ProtoMessage() {}
 
 func (x *WardOffResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[17]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +951,7 @@ func (x *WardOffResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WardOffResponse.ProtoReflect.Descriptor instead.
 func (*WardOffResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WardOffResponse) GetClosed() bool {
@@ -899,7 +971,7 @@ type DirectOpened struct {
 
 func (x *DirectOpened) Reset() {
 	*x = DirectOpened{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +983,7 @@ func (x *DirectOpened) String() string {
 func (*DirectOpened) ProtoMessage() {}
 
 func (x *DirectOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +996,7 @@ func (x *DirectOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectOpened.ProtoReflect.Descriptor instead.
 func (*DirectOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DirectOpened) GetUserIds() []string {
@@ -948,7 +1020,7 @@ type DirectDoor struct {
 
 func (x *DirectDoor) Reset() {
 	*x = DirectDoor{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1032,7 @@ func (x *DirectDoor) String() string {
 func (*DirectDoor) ProtoMessage() {}
 
 func (x *DirectDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1045,7 @@ func (x *DirectDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectDoor.ProtoReflect.Descriptor instead.
 func (*DirectDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DirectDoor) GetBlocked() bool {
@@ -1004,7 +1076,7 @@ func (x *DirectDoor) GetDeclined() bool {
 	return false
 }
 
-// RequestsMade says how many strangers the user has asked for a direct conversation lately.
+// RequestsMade says how many strangers the user has asked lately: for a direct conversation, or to follow them.
 type RequestsMade struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
@@ -1014,7 +1086,7 @@ type RequestsMade struct {
 
 func (x *RequestsMade) Reset() {
 	*x = RequestsMade{}
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1098,7 @@ func (x *RequestsMade) String() string {
 func (*RequestsMade) ProtoMessage() {}
 
 func (x *RequestsMade) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_directs_directs_proto_msgTypes[20]
+	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1111,7 @@ func (x *RequestsMade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsMade.ProtoReflect.Descriptor instead.
 func (*RequestsMade) Descriptor() ([]byte, []int) {
-	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RequestsMade) GetCountsUntil() int64 {
@@ -1089,15 +1161,17 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\btoo_many\x18\x05 \x01(\bR\atooMany\"\x13\n" +
 	"\x11MayRequestRequest\"&\n" +
 	"\x12MayRequestResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"{\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x15\n" +
+	"\x13CountRequestRequest\"\x16\n" +
+	"\x14CountRequestResponse\"{\n" +
 	"\x11ShutDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12!\n" +
 	"\x04side\x18\x04 \x01(\x0e2\r.kith.v1.SideR\x04side\"\x14\n" +
-	"\x12ShutDirectResponse\",\n" +
-	"\x14ReviewDirectsRequest\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\x04R\x05after\"\x17\n" +
+	"\x12ShutDirectResponse\"4\n" +
+	"\x14ReviewDirectsRequest\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursorJ\x04\b\x01\x10\x02\"\x17\n" +
 	"\x15ReviewDirectsResponse\")\n" +
 	"\x0eWardOffRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\")\n" +
@@ -1113,7 +1187,7 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x1a\n" +
 	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"y\n" +
 	"\fRequestsMade\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\xb5\x06\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\x8e\a\n" +
 	"\aDirects\x12R\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x11\x8a\xb5\x18\r\b\x02\"\auser_id@\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12c\n" +
@@ -1121,7 +1195,9 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x05Clear\x12\x1b.kith.v1.ClearDirectRequest\x1a\x1c.kith.v1.ClearDirectResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\bApproach\x12\x1e.kith.v1.ApproachDirectRequest\x1a\x1f.kith.v1.ApproachDirectResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\n" +
-	"MayRequest\x12\x1a.kith.v1.MayRequestRequest\x1a\x1b.kith.v1.MayRequestResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12T\n" +
+	"MayRequest\x12\x1a.kith.v1.MayRequestRequest\x1a\x1b.kith.v1.MayRequestResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12W\n" +
+	"\fCountRequest\x12\x1c.kith.v1.CountRequestRequest\x1a\x1d.kith.v1.CountRequestResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\x04Shut\x12\x1a.kith.v1.ShutDirectRequest\x1a\x1b.kith.v1.ShutDirectResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01\x12S\n" +
 	"\x06Review\x12\x1d.kith.v1.ReviewDirectsRequest\x1a\x1e.kith.v1.ReviewDirectsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
@@ -1140,7 +1216,7 @@ func file_actors_feature_directs_directs_proto_rawDescGZIP() []byte {
 	return file_actors_feature_directs_directs_proto_rawDescData
 }
 
-var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*OpenDirectRequest)(nil),      // 0: kith.v1.OpenDirectRequest
 	(*OpenDirectResponse)(nil),     // 1: kith.v1.OpenDirectResponse
@@ -1154,41 +1230,45 @@ var file_actors_feature_directs_directs_proto_goTypes = []any{
 	(*ApproachDirectResponse)(nil), // 9: kith.v1.ApproachDirectResponse
 	(*MayRequestRequest)(nil),      // 10: kith.v1.MayRequestRequest
 	(*MayRequestResponse)(nil),     // 11: kith.v1.MayRequestResponse
-	(*ShutDirectRequest)(nil),      // 12: kith.v1.ShutDirectRequest
-	(*ShutDirectResponse)(nil),     // 13: kith.v1.ShutDirectResponse
-	(*ReviewDirectsRequest)(nil),   // 14: kith.v1.ReviewDirectsRequest
-	(*ReviewDirectsResponse)(nil),  // 15: kith.v1.ReviewDirectsResponse
-	(*WardOffRequest)(nil),         // 16: kith.v1.WardOffRequest
-	(*WardOffResponse)(nil),        // 17: kith.v1.WardOffResponse
-	(*DirectOpened)(nil),           // 18: kith.v1.DirectOpened
-	(*DirectDoor)(nil),             // 19: kith.v1.DirectDoor
-	(*RequestsMade)(nil),           // 20: kith.v1.RequestsMade
-	(Side)(0),                      // 21: kith.v1.Side
+	(*CountRequestRequest)(nil),    // 12: kith.v1.CountRequestRequest
+	(*CountRequestResponse)(nil),   // 13: kith.v1.CountRequestResponse
+	(*ShutDirectRequest)(nil),      // 14: kith.v1.ShutDirectRequest
+	(*ShutDirectResponse)(nil),     // 15: kith.v1.ShutDirectResponse
+	(*ReviewDirectsRequest)(nil),   // 16: kith.v1.ReviewDirectsRequest
+	(*ReviewDirectsResponse)(nil),  // 17: kith.v1.ReviewDirectsResponse
+	(*WardOffRequest)(nil),         // 18: kith.v1.WardOffRequest
+	(*WardOffResponse)(nil),        // 19: kith.v1.WardOffResponse
+	(*DirectOpened)(nil),           // 20: kith.v1.DirectOpened
+	(*DirectDoor)(nil),             // 21: kith.v1.DirectDoor
+	(*RequestsMade)(nil),           // 22: kith.v1.RequestsMade
+	(Side)(0),                      // 23: kith.v1.Side
 }
 var file_actors_feature_directs_directs_proto_depIdxs = []int32{
-	21, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
-	21, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
-	21, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
+	23, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
+	23, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
+	23, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
 	0,  // 3: kith.v1.Directs.Open:input_type -> kith.v1.OpenDirectRequest
 	2,  // 4: kith.v1.Directs.Accept:input_type -> kith.v1.AcceptDirectRequest
 	4,  // 5: kith.v1.Directs.Decline:input_type -> kith.v1.DeclineDirectRequest
 	6,  // 6: kith.v1.Directs.Clear:input_type -> kith.v1.ClearDirectRequest
 	8,  // 7: kith.v1.Directs.Approach:input_type -> kith.v1.ApproachDirectRequest
 	10, // 8: kith.v1.Directs.MayRequest:input_type -> kith.v1.MayRequestRequest
-	12, // 9: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
-	14, // 10: kith.v1.Directs.Review:input_type -> kith.v1.ReviewDirectsRequest
-	16, // 11: kith.v1.Directs.WardOff:input_type -> kith.v1.WardOffRequest
-	1,  // 12: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
-	3,  // 13: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
-	5,  // 14: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
-	7,  // 15: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
-	9,  // 16: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
-	11, // 17: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
-	13, // 18: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
-	15, // 19: kith.v1.Directs.Review:output_type -> kith.v1.ReviewDirectsResponse
-	17, // 20: kith.v1.Directs.WardOff:output_type -> kith.v1.WardOffResponse
-	12, // [12:21] is the sub-list for method output_type
-	3,  // [3:12] is the sub-list for method input_type
+	12, // 9: kith.v1.Directs.CountRequest:input_type -> kith.v1.CountRequestRequest
+	14, // 10: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
+	16, // 11: kith.v1.Directs.Review:input_type -> kith.v1.ReviewDirectsRequest
+	18, // 12: kith.v1.Directs.WardOff:input_type -> kith.v1.WardOffRequest
+	1,  // 13: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
+	3,  // 14: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
+	5,  // 15: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
+	7,  // 16: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
+	9,  // 17: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
+	11, // 18: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
+	13, // 19: kith.v1.Directs.CountRequest:output_type -> kith.v1.CountRequestResponse
+	15, // 20: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
+	17, // 21: kith.v1.Directs.Review:output_type -> kith.v1.ReviewDirectsResponse
+	19, // 22: kith.v1.Directs.WardOff:output_type -> kith.v1.WardOffResponse
+	13, // [13:23] is the sub-list for method output_type
+	3,  // [3:13] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -1207,7 +1287,7 @@ func file_actors_feature_directs_directs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_directs_directs_proto_rawDesc), len(file_actors_feature_directs_directs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

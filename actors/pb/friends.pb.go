@@ -1575,7 +1575,7 @@ type ReviewFriendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Posed         bool                   `protobuf:"varint,1,opt,name=posed,proto3" json:"posed,omitempty"`     // The user is an adult who has posed as a minor; false: the other way round.
 	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"` // The requests are done.
-	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`     // The last user number of the page before.
+	Cursor        string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1624,11 +1624,11 @@ func (x *ReviewFriendsRequest) GetFriends() bool {
 	return false
 }
 
-func (x *ReviewFriendsRequest) GetAfter() uint64 {
+func (x *ReviewFriendsRequest) GetCursor() string {
 	if x != nil {
-		return x.After
+		return x.Cursor
 	}
-	return 0
+	return ""
 }
 
 type ReviewFriendsResponse struct {
@@ -2362,11 +2362,11 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\x122\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1c.kith.v1.FriendChanged.StateR\x05state\x120\n" +
 	"\arequest\x18\x04 \x01(\v2\x16.kith.v1.PendingFriendR\arequest\"\x14\n" +
-	"\x12FriendToldResponse\"\\\n" +
+	"\x12FriendToldResponse\"d\n" +
 	"\x14ReviewFriendsRequest\x12\x14\n" +
 	"\x05posed\x18\x01 \x01(\bR\x05posed\x12\x18\n" +
-	"\afriends\x18\x02 \x01(\bR\afriends\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\x17\n" +
+	"\afriends\x18\x02 \x01(\bR\afriends\x12\x16\n" +
+	"\x06cursor\x18\x04 \x01(\tR\x06cursorJ\x04\b\x03\x10\x04\"\x17\n" +
 	"\x15ReviewFriendsResponse\"&\n" +
 	"\x10EndFriendRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x13\n" +

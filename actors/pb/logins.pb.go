@@ -2708,15 +2708,17 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
-// A FormerName is an address or a number that was replaced or removed. Its key is the id of the credential.
+// A FormerName is an address or a number that was replaced or removed, or that a new second password has
+// made useless. Its key is the id of the credential.
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`          // Unix milliseconds, like the others.
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                          // It can undo the change.
 	KeptUntil     int64                  `protobuf:"varint,4,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"` // Later than that if it has: so long it gets no new time.
-	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`                      // There was a second password.
+	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`                      // There was a second password that it could not undo.
 	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`           // The device.
+	Since         int64                  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`                          // When the change began with a second password; 0: at left_at.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2791,6 +2793,13 @@ func (x *FormerName) GetLeftBy() string {
 		return x.LeftBy
 	}
 	return ""
+}
+
+func (x *FormerName) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
 }
 
 // A NewNumber replaces the user's phone number after a wait, because there was no code for the old one.
@@ -3131,7 +3140,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xcc\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xe8\x02\n" +
 	"\n" +
 	"FormerName\x123\n" +
 	"\n" +
@@ -3142,7 +3151,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
 	"kept_until\x18\x04 \x01(\x03R\tkeptUntil\x12\x1e\n" +
 	"\aguarded\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\aguarded\x12\x1d\n" +
-	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:|\x9a\xb5\x18x\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\n" +
+	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy\x12\x1a\n" +
+	"\x05since\x18\a \x01(\x03B\x04\xb0\xb5\x18\x01R\x05since:|\x9a\xb5\x18x\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\n" +
 	"kept_until\"\xba\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +

@@ -1487,6 +1487,270 @@ func (*ShutPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{29}
 }
 
+type ReviewFollowersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Followers     bool                   `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"` // The requests are done.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFollowersRequest) Reset() {
+	*x = ReviewFollowersRequest{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFollowersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFollowersRequest) ProtoMessage() {}
+
+func (x *ReviewFollowersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFollowersRequest.ProtoReflect.Descriptor instead.
+func (*ReviewFollowersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *ReviewFollowersRequest) GetFollowers() bool {
+	if x != nil {
+		return x.Followers
+	}
+	return false
+}
+
+func (x *ReviewFollowersRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewFollowersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFollowersResponse) Reset() {
+	*x = ReviewFollowersResponse{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFollowersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFollowersResponse) ProtoMessage() {}
+
+func (x *ReviewFollowersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFollowersResponse.ProtoReflect.Descriptor instead.
+func (*ReviewFollowersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
+}
+
+type IgnoredFollowersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	People        []string               `protobuf:"bytes,2,rep,name=people,proto3" json:"people,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IgnoredFollowersRequest) Reset() {
+	*x = IgnoredFollowersRequest{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IgnoredFollowersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IgnoredFollowersRequest) ProtoMessage() {}
+
+func (x *IgnoredFollowersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IgnoredFollowersRequest.ProtoReflect.Descriptor instead.
+func (*IgnoredFollowersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *IgnoredFollowersRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *IgnoredFollowersRequest) GetPeople() []string {
+	if x != nil {
+		return x.People
+	}
+	return nil
+}
+
+type IgnoredFollowersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IgnoredFollowersResponse) Reset() {
+	*x = IgnoredFollowersResponse{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IgnoredFollowersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IgnoredFollowersResponse) ProtoMessage() {}
+
+func (x *IgnoredFollowersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IgnoredFollowersResponse.ProtoReflect.Descriptor instead.
+func (*IgnoredFollowersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *IgnoredFollowersResponse) GetPeople() []string {
+	if x != nil {
+		return x.People
+	}
+	return nil
+}
+
+type ReviewFollowedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFollowedRequest) Reset() {
+	*x = ReviewFollowedRequest{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFollowedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFollowedRequest) ProtoMessage() {}
+
+func (x *ReviewFollowedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFollowedRequest.ProtoReflect.Descriptor instead.
+func (*ReviewFollowedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ReviewFollowedRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewFollowedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFollowedResponse) Reset() {
+	*x = ReviewFollowedResponse{}
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFollowedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFollowedResponse) ProtoMessage() {}
+
+func (x *ReviewFollowedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFollowedResponse.ProtoReflect.Descriptor instead.
+func (*ReviewFollowedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+}
+
 type CountFollowersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1495,7 +1759,7 @@ type CountFollowersRequest struct {
 
 func (x *CountFollowersRequest) Reset() {
 	*x = CountFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1771,7 @@ func (x *CountFollowersRequest) String() string {
 func (*CountFollowersRequest) ProtoMessage() {}
 
 func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[30]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1784,7 @@ func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersRequest.ProtoReflect.Descriptor instead.
 func (*CountFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
 }
 
 type CountFollowersResponse struct {
@@ -1531,7 +1795,7 @@ type CountFollowersResponse struct {
 
 func (x *CountFollowersResponse) Reset() {
 	*x = CountFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1807,7 @@ func (x *CountFollowersResponse) String() string {
 func (*CountFollowersResponse) ProtoMessage() {}
 
 func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[31]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1820,7 @@ func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersResponse.ProtoReflect.Descriptor instead.
 func (*CountFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
 }
 
 type FollowersCountedRequest struct {
@@ -1569,7 +1833,7 @@ type FollowersCountedRequest struct {
 
 func (x *FollowersCountedRequest) Reset() {
 	*x = FollowersCountedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1845,7 @@ func (x *FollowersCountedRequest) String() string {
 func (*FollowersCountedRequest) ProtoMessage() {}
 
 func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1858,7 @@ func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedRequest.ProtoReflect.Descriptor instead.
 func (*FollowersCountedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FollowersCountedRequest) GetFollowers() uint32 {
@@ -1619,7 +1883,7 @@ type FollowersCountedResponse struct {
 
 func (x *FollowersCountedResponse) Reset() {
 	*x = FollowersCountedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1895,7 @@ func (x *FollowersCountedResponse) String() string {
 func (*FollowersCountedResponse) ProtoMessage() {}
 
 func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1908,7 @@ func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedResponse.ProtoReflect.Descriptor instead.
 func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
 }
 
 // PageOpened is the first event of a page.
@@ -1657,7 +1921,7 @@ type PageOpened struct {
 
 func (x *PageOpened) Reset() {
 	*x = PageOpened{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1933,7 @@ func (x *PageOpened) String() string {
 func (*PageOpened) ProtoMessage() {}
 
 func (x *PageOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1946,7 @@ func (x *PageOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageOpened.ProtoReflect.Descriptor instead.
 func (*PageOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PageOpened) GetUserId() string {
@@ -1704,7 +1968,7 @@ type FollowersChanged struct {
 
 func (x *FollowersChanged) Reset() {
 	*x = FollowersChanged{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1716,7 +1980,7 @@ func (x *FollowersChanged) String() string {
 func (*FollowersChanged) ProtoMessage() {}
 
 func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1729,7 +1993,7 @@ func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersChanged.ProtoReflect.Descriptor instead.
 func (*FollowersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FollowersChanged) GetFollowers() uint32 {
@@ -1757,7 +2021,7 @@ type AskingFollower struct {
 
 func (x *AskingFollower) Reset() {
 	*x = AskingFollower{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +2033,7 @@ func (x *AskingFollower) String() string {
 func (*AskingFollower) ProtoMessage() {}
 
 func (x *AskingFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +2046,7 @@ func (x *AskingFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskingFollower.ProtoReflect.Descriptor instead.
 func (*AskingFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AskingFollower) GetUserId() string {
@@ -1811,7 +2075,7 @@ type PageDoor struct {
 
 func (x *PageDoor) Reset() {
 	*x = PageDoor{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +2087,7 @@ func (x *PageDoor) String() string {
 func (*PageDoor) ProtoMessage() {}
 
 func (x *PageDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +2100,7 @@ func (x *PageDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageDoor.ProtoReflect.Descriptor instead.
 func (*PageDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PageDoor) GetAsked() bool {
@@ -1870,7 +2134,7 @@ type PageShuts struct {
 
 func (x *PageShuts) Reset() {
 	*x = PageShuts{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2146,7 @@ func (x *PageShuts) String() string {
 func (*PageShuts) ProtoMessage() {}
 
 func (x *PageShuts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2159,7 @@ func (x *PageShuts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageShuts.ProtoReflect.Descriptor instead.
 func (*PageShuts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PageShuts) GetCount() uint32 {
@@ -1915,7 +2179,7 @@ type Followed struct {
 
 func (x *Followed) Reset() {
 	*x = Followed{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +2191,7 @@ func (x *Followed) String() string {
 func (*Followed) ProtoMessage() {}
 
 func (x *Followed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2204,7 @@ func (x *Followed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Followed.ProtoReflect.Descriptor instead.
 func (*Followed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Followed) GetUserId() string {
@@ -1962,7 +2226,7 @@ type Follows struct {
 
 func (x *Follows) Reset() {
 	*x = Follows{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2238,7 @@ func (x *Follows) String() string {
 func (*Follows) ProtoMessage() {}
 
 func (x *Follows) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2251,7 @@ func (x *Follows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follows.ProtoReflect.Descriptor instead.
 func (*Follows) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Follows) GetFollowers() uint32 {
@@ -2099,7 +2363,19 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x0fShutPageRequest\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x12\n" +
-	"\x10ShutPageResponse\"\x17\n" +
+	"\x10ShutPageResponse\"N\n" +
+	"\x16ReviewFollowersRequest\x12\x1c\n" +
+	"\tfollowers\x18\x01 \x01(\bR\tfollowers\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x19\n" +
+	"\x17ReviewFollowersResponse\"J\n" +
+	"\x17IgnoredFollowersRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
+	"\x06people\x18\x02 \x03(\tR\x06people\"2\n" +
+	"\x18IgnoredFollowersResponse\x12\x16\n" +
+	"\x06people\x18\x01 \x03(\tR\x06people\"/\n" +
+	"\x15ReviewFollowedRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x18\n" +
+	"\x16ReviewFollowedResponse\"\x17\n" +
 	"\x15CountFollowersRequest\"\x18\n" +
 	"\x16CountFollowersResponse\"S\n" +
 	"\x17FollowersCountedRequest\x12\x1c\n" +
@@ -2126,7 +2402,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\aFollows\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\xd7\v\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\x80\x0e\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
@@ -2145,7 +2421,12 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x05Shows\x12\x1c.kith.v1.ShowsFollowsRequest\x1a\x1d.kith.v1.ShowsFollowsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x04Lead\x12\x1a.kith.v1.LeadToPageRequest\x1a\x1b.kith.v1.LeadToPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
-	"\x04Shut\x12\x18.kith.v1.ShutPageRequest\x1a\x19.kith.v1.ShutPageResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12T\n" +
+	"\x04Shut\x12\x18.kith.v1.ShutPageRequest\x1a\x19.kith.v1.ShutPageResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12`\n" +
+	"\x0fReviewFollowers\x12\x1f.kith.v1.ReviewFollowersRequest\x1a .kith.v1.ReviewFollowersResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12f\n" +
+	"\aIgnored\x12 .kith.v1.IgnoredFollowersRequest\x1a!.kith.v1.IgnoredFollowersResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
+	"\x0eReviewFollowed\x12\x1e.kith.v1.ReviewFollowedRequest\x1a\x1f.kith.v1.ReviewFollowedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\x05Count\x12\x1e.kith.v1.CountFollowersRequest\x1a\x1f.kith.v1.CountFollowersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Z\n" +
 	"\aCounted\x12 .kith.v1.FollowersCountedRequest\x1a!.kith.v1.FollowersCountedResponse\"\n" +
@@ -2163,7 +2444,7 @@ func file_actors_feature_pages_pages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_pages_pages_proto_rawDescData
 }
 
-var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*OpenPageRequest)(nil),            // 0: kith.v1.OpenPageRequest
 	(*OpenPageResponse)(nil),           // 1: kith.v1.OpenPageResponse
@@ -2195,20 +2476,26 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*LeadToPageResponse)(nil),         // 27: kith.v1.LeadToPageResponse
 	(*ShutPageRequest)(nil),            // 28: kith.v1.ShutPageRequest
 	(*ShutPageResponse)(nil),           // 29: kith.v1.ShutPageResponse
-	(*CountFollowersRequest)(nil),      // 30: kith.v1.CountFollowersRequest
-	(*CountFollowersResponse)(nil),     // 31: kith.v1.CountFollowersResponse
-	(*FollowersCountedRequest)(nil),    // 32: kith.v1.FollowersCountedRequest
-	(*FollowersCountedResponse)(nil),   // 33: kith.v1.FollowersCountedResponse
-	(*PageOpened)(nil),                 // 34: kith.v1.PageOpened
-	(*FollowersChanged)(nil),           // 35: kith.v1.FollowersChanged
-	(*AskingFollower)(nil),             // 36: kith.v1.AskingFollower
-	(*PageDoor)(nil),                   // 37: kith.v1.PageDoor
-	(*PageShuts)(nil),                  // 38: kith.v1.PageShuts
-	(*Followed)(nil),                   // 39: kith.v1.Followed
-	(*Follows)(nil),                    // 40: kith.v1.Follows
+	(*ReviewFollowersRequest)(nil),     // 30: kith.v1.ReviewFollowersRequest
+	(*ReviewFollowersResponse)(nil),    // 31: kith.v1.ReviewFollowersResponse
+	(*IgnoredFollowersRequest)(nil),    // 32: kith.v1.IgnoredFollowersRequest
+	(*IgnoredFollowersResponse)(nil),   // 33: kith.v1.IgnoredFollowersResponse
+	(*ReviewFollowedRequest)(nil),      // 34: kith.v1.ReviewFollowedRequest
+	(*ReviewFollowedResponse)(nil),     // 35: kith.v1.ReviewFollowedResponse
+	(*CountFollowersRequest)(nil),      // 36: kith.v1.CountFollowersRequest
+	(*CountFollowersResponse)(nil),     // 37: kith.v1.CountFollowersResponse
+	(*FollowersCountedRequest)(nil),    // 38: kith.v1.FollowersCountedRequest
+	(*FollowersCountedResponse)(nil),   // 39: kith.v1.FollowersCountedResponse
+	(*PageOpened)(nil),                 // 40: kith.v1.PageOpened
+	(*FollowersChanged)(nil),           // 41: kith.v1.FollowersChanged
+	(*AskingFollower)(nil),             // 42: kith.v1.AskingFollower
+	(*PageDoor)(nil),                   // 43: kith.v1.PageDoor
+	(*PageShuts)(nil),                  // 44: kith.v1.PageShuts
+	(*Followed)(nil),                   // 45: kith.v1.Followed
+	(*Follows)(nil),                    // 46: kith.v1.Follows
 }
 var file_actors_feature_pages_pages_proto_depIdxs = []int32{
-	36, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
+	42, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
 	4,  // 3: kith.v1.Pages.Follow:input_type -> kith.v1.FollowRequest
@@ -2224,27 +2511,33 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	22, // 13: kith.v1.Pages.Shows:input_type -> kith.v1.ShowsFollowsRequest
 	26, // 14: kith.v1.Pages.Lead:input_type -> kith.v1.LeadToPageRequest
 	28, // 15: kith.v1.Pages.Shut:input_type -> kith.v1.ShutPageRequest
-	30, // 16: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
-	32, // 17: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
-	1,  // 18: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
-	3,  // 19: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
-	5,  // 20: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
-	7,  // 21: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
-	9,  // 22: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
-	11, // 23: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
-	13, // 24: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
-	15, // 25: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
-	17, // 26: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
-	19, // 27: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
-	21, // 28: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
-	25, // 29: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
-	23, // 30: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
-	27, // 31: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
-	29, // 32: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
-	31, // 33: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
-	33, // 34: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
-	18, // [18:35] is the sub-list for method output_type
-	1,  // [1:18] is the sub-list for method input_type
+	30, // 16: kith.v1.Pages.ReviewFollowers:input_type -> kith.v1.ReviewFollowersRequest
+	32, // 17: kith.v1.Pages.Ignored:input_type -> kith.v1.IgnoredFollowersRequest
+	34, // 18: kith.v1.Pages.ReviewFollowed:input_type -> kith.v1.ReviewFollowedRequest
+	36, // 19: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
+	38, // 20: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
+	1,  // 21: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
+	3,  // 22: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
+	5,  // 23: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
+	7,  // 24: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
+	9,  // 25: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
+	11, // 26: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
+	13, // 27: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
+	15, // 28: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
+	17, // 29: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
+	19, // 30: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
+	21, // 31: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
+	25, // 32: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
+	23, // 33: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
+	27, // 34: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
+	29, // 35: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
+	31, // 36: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
+	33, // 37: kith.v1.Pages.Ignored:output_type -> kith.v1.IgnoredFollowersResponse
+	35, // 38: kith.v1.Pages.ReviewFollowed:output_type -> kith.v1.ReviewFollowedResponse
+	37, // 39: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
+	39, // 40: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
+	21, // [21:41] is the sub-list for method output_type
+	1,  // [1:21] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name
 	1,  // [1:1] is the sub-list for extension extendee
 	0,  // [0:1] is the sub-list for field type_name
@@ -2262,7 +2555,7 @@ func file_actors_feature_pages_pages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -891,9 +891,11 @@ type FinishSignInRequest struct {
 	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The answers to `former`. With undo the address or the number comes back to the account that it has left.
 	// Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
-	// password from before it is still asked for.
-	Undo          bool `protobuf:"varint,7,opt,name=undo,proto3" json:"undo,omitempty"`
-	NoUndo        bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"`
+	// password is still asked for if it was a week older. A deletion that waits is taken back.
+	Undo   bool `protobuf:"varint,7,opt,name=undo,proto3" json:"undo,omitempty"`
+	NoUndo bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"`
+	// With undo, for an app that is signed in: its user. A proof that leads to another account is then refused.
+	UserId        string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -982,6 +984,13 @@ func (x *FinishSignInRequest) GetNoUndo() bool {
 		return x.NoUndo
 	}
 	return false
+}
+
+func (x *FinishSignInRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
 }
 
 type FinishSignInResponse struct {
@@ -1176,6 +1185,7 @@ type SecondFactor struct {
 	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`               // The label of the recovery address, if there is one.
 	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                // The account has one.
 	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // As in ResetSignInResponse.
+	Undo          bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`                      // The second password is new, and may be a thief's. The same call with undo removes it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1243,6 +1253,13 @@ func (x *SecondFactor) GetResetAt() int64 {
 		return x.ResetAt
 	}
 	return 0
+}
+
+func (x *SecondFactor) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
 }
 
 type ResetSignInRequest struct {
@@ -1526,7 +1543,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x0eUseLinkRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"/\n" +
 	"\x0fUseLinkResponse\x12\x1c\n" +
-	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\x8b\x02\n" +
+	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xa4\x02\n" +
 	"\x13FinishSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12$\n" +
 	"\x05proof\x18\x02 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x16\n" +
@@ -1536,7 +1553,8 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04undo\x18\a \x01(\bR\x04undo\x12\x17\n" +
-	"\ano_undo\x18\b \x01(\bR\x06noUndo\"\xff\x01\n" +
+	"\ano_undo\x18\b \x01(\bR\x06noUndo\x12\x17\n" +
+	"\auser_id\x18\t \x01(\tR\x06userId\"\xff\x01\n" +
 	"\x14FinishSignInResponse\x12)\n" +
 	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensH\x00R\x06tokens\x12<\n" +
 	"\rsecond_factor\x18\x02 \x01(\v2\x15.kith.v1.SecondFactorH\x00R\fsecondFactor\x12\x14\n" +
@@ -1547,13 +1565,14 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x04next\"I\n" +
 	"\tUndoOffer\x12\x17\n" +
 	"\aleft_at\x18\x01 \x01(\x03R\x06leftAt\x12#\n" +
-	"\rother_account\x18\x02 \x01(\bR\fotherAccount\"\x8b\x01\n" +
+	"\rother_account\x18\x02 \x01(\bR\fotherAccount\"\x9f\x01\n" +
 	"\fSecondFactor\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\tR\x06ticket\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12\x1a\n" +
 	"\brecovery\x18\x03 \x01(\tR\brecovery\x12\x18\n" +
 	"\apasskey\x18\x04 \x01(\bR\apasskey\x12\x19\n" +
-	"\breset_at\x18\x05 \x01(\x03R\aresetAt\"g\n" +
+	"\breset_at\x18\x05 \x01(\x03R\aresetAt\x12\x12\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\"g\n" +
 	"\x12ResetSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\tR\x06ticket\"Q\n" +

@@ -305,6 +305,7 @@ func (m *FinishSignInRequest) CloneVT() *FinishSignInRequest {
 	r.RequestId = m.RequestId
 	r.Undo = m.Undo
 	r.NoUndo = m.NoUndo
+	r.UserId = m.UserId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -403,6 +404,7 @@ func (m *SecondFactor) CloneVT() *SecondFactor {
 	r.Recovery = m.Recovery
 	r.Passkey = m.Passkey
 	r.ResetAt = m.ResetAt
+	r.Undo = m.Undo
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1312,6 +1314,13 @@ func (m *FinishSignInRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.UserId) > 0 {
+		i -= len(m.UserId)
+		copy(dAtA[i:], m.UserId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UserId)))
+		i--
+		dAtA[i] = 0x4a
+	}
 	if m.NoUndo {
 		i--
 		if m.NoUndo {
@@ -1611,6 +1620,16 @@ func (m *SecondFactor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Undo {
+		i--
+		if m.Undo {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.ResetAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ResetAt))
@@ -2194,6 +2213,10 @@ func (m *FinishSignInRequest) SizeVT() (n int) {
 	if m.NoUndo {
 		n += 2
 	}
+	l = len(m.UserId)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2308,6 +2331,9 @@ func (m *SecondFactor) SizeVT() (n int) {
 	}
 	if m.ResetAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ResetAt))
+	}
+	if m.Undo {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4617,6 +4643,38 @@ func (m *FinishSignInRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.NoUndo = bool(v != 0)
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field UserId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.UserId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5139,6 +5197,26 @@ func (m *SecondFactor) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Undo", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Undo = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -315,7 +315,7 @@ func (d *driver) compareDevices() {
 // compareDevice compares the final copy of a device with the real conversations and with a
 // list of dialogs.
 func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) string {
-	got := slices.DeleteFunc(slices.Sorted(maps.Keys(dev.has)), func(id uint64) bool { 
+	got := slices.DeleteFunc(slices.Sorted(maps.Keys(dev.has)), func(id uint64) bool {
 		return o.talk(entity.Conversation(dev.owner.Tenant, id)).emptyRequest(dev.owner.User)
 	})
 	if want := slices.Sorted(maps.Keys(list)); !slices.Equal(got, want) {

@@ -361,7 +361,7 @@ export interface Methods {
   'Pages.Get': [GetPageRequest, GetPageResponse];
   /**
    * Follow lets the caller read a person's page, or sends the person a request. Whoever was removed
-   * from a page always has to ask.
+   * from a page always has to ask. Requests count against max_requests_per_day.
    */
   'Pages.Follow': [FollowRequest, FollowResponse];
   /** Unfollow ends that, or withdraws the request. */
@@ -488,7 +488,10 @@ export interface Methods {
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
-  /** SetPassword sets the caller's password, or their second password. */
+  /**
+   * SetPassword sets the caller's password, or their second password. If there was no second one, the address and
+   * the number of the account can undo that for a week (SignIn.Finish).
+   */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
   /** Remove is refused for the last way to sign in. An address or a number can undo it, as after Add. */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
@@ -999,7 +1002,7 @@ export interface AgeChanged {
   band?: AgeBand;
   /** They were not known to be one. What strangers have begun with them ends. */
   became_minor?: boolean;
-  /** A correction says that they are an adult. Their friendships with minors end. */
+  /** A correction says that they are an adult. They stop being a friend or a follower of minors. */
   posed_as_minor?: boolean;
 }
 
@@ -1403,6 +1406,8 @@ export interface RequirementsResponse {
   account_ends_at?: number;
   /** Only with BE_REINSTATED: the reason. */
   suspended_for?: string;
+  /** Who runs the server and how to reach them, if they have said it (the setting run_by). */
+  run_by?: string;
 }
 
 export type ListDevicesRequest = Record<string, never>;
@@ -2081,7 +2086,7 @@ export interface ListDialogsRequest {
   people?: boolean;
   /**
    * Return the requests instead: conversations with people who need the caller's consent to write
-   * to them. `archived` is then ignored.
+   * to them, and have written something. `archived` is then ignored.
    */
   requests?: boolean;
   /** Return the hidden dialogs instead, archived or not. They are in no other list. */
@@ -3896,10 +3901,12 @@ export interface FinishSignInRequest {
   /**
    * The answers to `former`. With undo the address or the number comes back to the account that it has left.
    * Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
-   * password from before it is still asked for.
+   * password is still asked for if it was a week older. A deletion that waits is taken back.
    */
   undo?: boolean;
   no_undo?: boolean;
+  /** With undo, for an app that is signed in: its user. A proof that leads to another account is then refused. */
+  user_id?: string;
 }
 
 export interface FinishSignInResponse {
@@ -3935,6 +3942,8 @@ export interface SecondFactor {
   passkey?: boolean;
   /** As in ResetSignInResponse. */
   reset_at?: number;
+  /** The second password is new, and may be a thief's. The same call with undo removes it. */
+  undo?: boolean;
 }
 
 export interface ResetSignInRequest {
@@ -3995,6 +4004,8 @@ export interface FormerItem {
   until?: number;
   /** Ask whether it was them. The device that has made the change asks some hours later, as for a reminder. */
   warn?: boolean;
+  /** The account still has the address or the number. The change is a second password, where there was none. */
+  second_password?: boolean;
 }
 
 export interface CredentialItem {
