@@ -238,6 +238,13 @@ func (h hiccup) Get(key []byte) ([]byte, bool, error) {
 	return h.Reader.Get(key)
 }
 
+func (h hiccup) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	if entity.RefOfKey(lower) == h.of {
+		return entity.Errorf(entity.Damaged, "a block cannot be read")
+	}
+	return h.Reader.Scan(lower, upper, reverse, yield)
+}
+
 func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")

@@ -32,7 +32,7 @@ type driver struct {
 
 	talk    *talk          // the conversation that the next call is about, if there is one
 	by      entity.Ref     // who makes the next call
-	planned []*entity.Call // the next calls, sometimes with others in between
+	planned []*entity.Call // the next calls, sometimes with others in between; nil: see pause
 	item    uint64         // the scheduled message that the next call refers to; 0: any
 
 	features []entity.Feature
@@ -49,11 +49,13 @@ const (
 )
 
 // next returns a new call, an earlier call, or an earlier call with another body. It returns
-// nil if the gateway would refuse the call.
+// nil if the gateway would refuse the call, or after a pause.
 func (d *driver) next() *entity.Call {
 	if len(d.planned) > 0 && !d.one(4) {
 		c := d.planned[0]
-		d.planned = d.planned[1:]
+		if d.planned = d.planned[1:]; c == nil {
+			d.w.settle()
+		}
 		return c
 	}
 	for _, story := range []struct {
@@ -61,7 +63,7 @@ func (d *driver) next() *entity.Call {
 		plan func()
 	}{
 		{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}, {400, d.rename}, {200, d.spurn},
-		{40, d.share}, {1, d.shareOn},
+		{100, d.revisit}, {40, d.share}, {1, d.shareOn},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()
@@ -368,10 +370,10 @@ func namesMessage(m *entity.Method) bool {
 	return fields.ByName("seq") != nil || fields.ByName("seqs") != nil
 }
 
-// last returns the seq of the last message with this mark, or 0 if there is none.
+// last returns the seq of the last message with this mark, or 0 if there is none. Every message has the empty one.
 func (t *talk) last(mark string) (last uint64) {
 	for seq, said := range t.said {
-		if marks := said.content.GetText().GetEntities(); len(marks) > 0 && marks[0].Type == mark {
+		if marks := said.content.GetText().GetEntities(); mark == "" && said.content != nil || len(marks) > 0 && marks[0].Type == mark {
 			last = max(last, seq)
 		}
 	}

@@ -7,11 +7,13 @@ import (
 	"kith/actors/pb"
 )
 
-// rename plans that somebody takes a username and gives it up. Random calls seldom name the caller's own.
+// rename plans that somebody takes a username, is looked for, and gives it up. Random calls seldom name the caller's own.
 func (d *driver) rename() {
 	me := d.caller(false)
 	name := "garden_" + me.User
 	d.planFor(me.Tenant, me.User, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: name})
+	d.pause()
+	d.planFor(me.Tenant, d.pick(people...), "Profiles.Find", &pb.FindNameRequest{Username: name})
 	d.planFor(me.Tenant, me.User, "Profiles.DropName", &pb.DropNameRequest{Username: name})
 }
 

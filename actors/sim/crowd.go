@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -67,8 +68,31 @@ func (d *driver) spurn() {
 		return
 	}
 	d.plan(all[guest], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience_FRIENDS})
+	d.pause()
 	d.plan(all[host], "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{all[guest]}})
+	d.pause()
 	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
+}
+
+// revisit plans what an author does about their message, which may be a poll. Random calls seldom name both.
+func (d *driver) revisit() {
+	for _, methods := range [][]string{{"Receipts.Readers", "Reactions.React", "Reactions.Actors"}, {"Polls.Vote", "Polls.Voters", "Polls.Close"}} {
+		for _, method := range methods {
+			m := d.w.reg.ByName(method)
+			d.try(m.Feature)
+			if method == methods[0] {
+				talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.Mark) == 0 })
+				if len(talks) == 0 {
+					break
+				}
+				d.talk = talks[d.w.rng.IntN(len(talks))]
+			}
+			d.marked = d.talk.last(d.trial.Mark)
+			req := m.New()
+			d.fill(req.ProtoReflect(), 0)
+			d.plan(cmp.Or(d.talk.said[d.marked].by, d.pick(people...)), method, req)
+		}
+	}
 }
 
 // together plans the actions that features declare for a crowd.
@@ -98,6 +122,9 @@ func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message
 		d.planned = append(d.planned, c)
 	}
 }
+
+// pause plans that everything in progress ends. Otherwise a call usually overtakes one that asks another entity.
+func (d *driver) pause() { d.planned = append(d.planned, nil) }
 
 func (d *driver) shuffled() []string {
 	all := slices.Clone(people)

@@ -80,6 +80,9 @@ func (d *driver) follow() {
 	d.planFor(t, star, "Pages.Open", &pb.OpenPageRequest{})
 	for range 1 + d.w.rng.IntN(3) {
 		d.planFor(t, fan, "Pages.Follow", &pb.FollowRequest{UserId: star})
+		if d.one(2) {
+			d.pause()
+		}
 		d.planFor(t, star, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: fan})
 		post()
 		switch d.w.rng.IntN(6) {

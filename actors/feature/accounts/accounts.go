@@ -51,6 +51,8 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(forgetOwner),
 	entity.Command(favour),
 	entity.Command(forgetRelative),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"days": {"0", "730"}},
 }}
 
 const day = 24 * time.Hour

@@ -19,6 +19,8 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(card),
 	entity.Query(standing),
 	entity.Query(acquainted),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}
 
 func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error) {

@@ -19,6 +19,8 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Command(block),
 	entity.Command(unblock),
 	entity.Query(listBlocked),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}
 
 var (
