@@ -103,7 +103,9 @@ func (d *driver) together(user string) {
 			if !slices.Contains(d.about(method), d.talk) {
 				continue
 			}
-			d.marked = d.talk.last(d.trial.Mark)
+			if d.trial.Mark != "" {
+				d.marked = d.talk.last(d.trial.Mark)
+			}
 			req := d.w.reg.ByName(method).New()
 			d.fill(req.ProtoReflect(), 0)
 			d.plan(user, method, req)
