@@ -55,6 +55,7 @@ func TestEveryFieldOfACard(t *testing.T) {
 		s.act("Presence.SetStatus", `status: "at sea"`)
 		if minor {
 			s.act("Ages.Declare", `birth_date: "2011-06-01"`)
+			s.follow(caller(1, "friend"), ann) // Instead of the stranger, whom a minor loses.
 		}
 		s.after(time.Minute)
 		for _, who := range append([]string{ann}, onlookers...) {
