@@ -74,6 +74,24 @@ func (d *driver) spurn() {
 	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
 }
 
+// govern plans what an admin does: they invite the members of another conversation, or change their channel.
+func (d *driver) govern() {
+	all, user, signed := d.talks(), d.pick(people...), d.one(2)
+	for _, t := range all {
+		if d.talk = t; t.roles[user] < pb.Role_ADMIN {
+			continue
+		}
+		if t.channel {
+			d.plan(user, "Channels.Change", &pb.ChangeChannelRequest{ConversationId: t.ref.ID, Signatures: &signed})
+		}
+		via := slices.IndexFunc(all, func(other *talk) bool { return other != t && other.ref.Tenant == t.ref.Tenant && other.present(user) })
+		if t.group && via >= 0 {
+			d.plan(user, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: t.ref.ID, Via: all[via].ref.ID})
+			d.pause()
+		}
+	}
+}
+
 // revisit plans what an author does about their message, which may be a poll. Random calls seldom name both.
 func (d *driver) revisit() {
 	for _, methods := range [][]string{{"Receipts.Readers", "Reactions.React", "Reactions.Actors"}, {"Polls.Vote", "Polls.Voters", "Polls.Close"}} {

@@ -104,6 +104,7 @@ func (d *driver) share() {
 	if all := d.talks(); len(all) > 0 {
 		d.talk = all[d.w.rng.IntN(len(all))]
 		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png", "b.png")})
+		d.pause()
 	}
 }
 
@@ -127,13 +128,8 @@ func (d *driver) shareOn() {
 			d.send(u)
 		}
 	}
-	if len(d.planned) > 0 && d.one(2) { // Most calls that ask wait so long that a power cut comes first.
-		for _, c := range d.planned {
-			d.w.trace("%s/%s %s %v", c.Caller.User, c.Caller.Device, c.Method.Name, c.Req)
-			d.w.check.submit(c)
-		}
-		d.planned = nil
-		d.w.settle()
+	if len(d.planned) > 0 && !d.one(4) {
+		d.pause()
 	}
 }
 

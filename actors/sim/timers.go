@@ -179,7 +179,9 @@ func (o *oracle) fired(d *entity.Due, turn entity.Turn, out *entity.Outcome) fun
 	}
 	return func(t *talk) {
 		for _, tell := range out.Tells {
-			o.leaves(t, tell.Call, turn.Now)
+			if _, files := tell.Call.Req.(*pb.ReserveFilesRequest); !files {
+				o.leaves(t, tell.Call, turn.Now)
+			}
 		}
 	}
 }

@@ -22,7 +22,10 @@ var rewrite = flag.Bool("rewrite", false, "write config_init.toml from the comme
 
 // configSources are the files in which the structs of the configuration are
 // declared.
-var configSources = []string{"config.go", "../../gateway/certs/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go", "../../gateway/signin/config.go"}
+var configSources = []string{
+	"config.go", "../../gateway/certs/config.go", "../../gateway/files/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go",
+	"../../gateway/signin/config.go", "../../storage/objects/s3.go",
+}
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
 // the key of each field's name.

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/auth"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/limit"
 )
@@ -127,6 +128,7 @@ func TestAFileSetsEachKind(t *testing.T) {
 		Origins:         []string{"https://app.example.org", "http://localhost:3000"},
 		MaxConnections:  500,
 		HTTP:            httpapi.DefaultConfig(),
+		Files:           files.DefaultConfig(),
 		Log:             Log{slog.LevelDebug, "json"},
 		ShutdownTimeout: 20 * time.Second,
 

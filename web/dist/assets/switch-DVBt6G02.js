@@ -1,1 +1,0 @@
-import{Dt as e,q as t}from"./first-DTpAbgdp.js";import{t as n}from"./all-Dr7PF8Wd.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};
