@@ -24,32 +24,52 @@ const (
 // IsFile reports whether a ref names a file on this server. Other refs belong to the app.
 func IsFile(ref string) bool { return strings.HasPrefix(ref, FilePrefix) }
 
-// Accept is ValidateContent for what a client sends. Its files must be the caller's own, and what is said
-// about them is replaced by what the server knows. A content without files asks nobody.
-func Accept(tx *entity.Tx, c *pb.Content) (*pb.Content, error) {
+// Accept is ValidateContent for what a client sends. Its files must be the caller's own, or those of the
+// content that it replaces, if there is one. What it says about them is replaced by what the server knows.
+// A content without new files asks nobody.
+func Accept(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
 	}
 	refs := Files(c)
-	switch {
-	case len(refs) == 0 || tx.Told(): // It was accepted when it was scheduled.
+	if len(refs) == 0 || tx.Told() { // It was accepted when it was scheduled.
 		return c, nil
-	case tx.Caller().IsTenant():
-		return nil, entity.Errorf(entity.Denied, "files belong to people: name one in the header Kith-User")
 	}
-	known, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
+	known, err := describe(tx, refs, replaced)
 	if err != nil {
 		return nil, err
 	}
 	c = c.CloneVT()
 	for _, s := range slots(c) {
-		if i := slices.Index(refs, s.media.GetRef()); i >= 0 {
-			if err := s.fill(known.Files[i]); err != nil {
+		if f := known[s.media.GetRef()]; f != nil {
+			if err := s.fill(f); err != nil {
 				return nil, err
 			}
 		}
 	}
 	return c, ValidateContent(tx, c)
+}
+
+// describe returns what is known about files, by their refs. A caption can be changed also when the file is
+// gone, or belongs to another admin of a channel.
+func describe(tx *entity.Tx, refs []string, replaced *pb.Content) (map[string]*pb.OwnFile, error) {
+	known := map[string]*pb.OwnFile{}
+	for _, s := range slots(replaced) {
+		if IsFile(s.media.GetRef()) {
+			known[s.media.Ref] = s.file()
+		}
+	}
+	switch refs = slices.DeleteFunc(refs, func(ref string) bool { return known[ref] != nil }); {
+	case len(refs) == 0:
+		return known, nil
+	case tx.Caller().IsTenant():
+		return nil, entity.Errorf(entity.Denied, "files belong to people: name one in the header Kith-User")
+	}
+	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
+	for i, f := range own.GetFiles() {
+		known[refs[i]] = f
+	}
+	return known, err
 }
 
 // Files returns the refs of the files on this server that a content carries, each once.
@@ -138,6 +158,22 @@ func (s slot) fill(f *pb.OwnFile) error {
 		}
 	}
 	return requireKind(facts.Kind == pb.FileFacts_PICTURE, "picture")
+}
+
+// file is the reverse of fill.
+func (s slot) file() *pb.OwnFile {
+	f := &pb.OwnFile{Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
+	switch in := s.in.(type) {
+	case *pb.File:
+		f.Facts.Kind, f.Name = pb.FileFacts_DOCUMENT, in.Name
+	case *pb.Voice:
+		f.Facts.Kind = pb.FileFacts_SOUND
+	case *pb.Video:
+		f.Facts.Kind = pb.FileFacts_FILM
+	case *pb.Image:
+		f.Facts.Width, f.Facts.Height, f.Facts.Blur = in.Width, in.Height, in.Blur
+	}
+	return f
 }
 
 func requireKind(is bool, noun string) error {

@@ -129,7 +129,7 @@ func (c *LoadGroupCmd) Run() error {
 type LoadIdleCmd struct {
 	loadFlags
 	Connections int           `default:"15000" help:"Number of connections, each of another user. The memory of one is measured from the growth after the first third."`
-	Warmup      time.Duration `default:"8s" help:"Pause before the memory is read, after the first third and after all."`
+	Warmup      time.Duration `default:"8s" help:"Pause before the memory is read, after the first third and after all. A shorter one also counts the garbage of the logins."`
 }
 
 // Run measures.

@@ -42,7 +42,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireSender(tx); err != nil {
 		return nil, err
 	}
-	content, err := conversation.Accept(tx, req.Content)
+	content, err := conversation.Accept(tx, req.Content, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if err := within(tx, message, editWindow.Of(tx), "edited"); err != nil {
 		return nil, err
 	}
-	content, err := conversation.Accept(tx, req.Content)
+	content, err := conversation.Accept(tx, req.Content, sent.Content)
 	if err != nil {
 		return nil, err
 	}

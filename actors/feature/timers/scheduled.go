@@ -23,7 +23,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 		return nil, err
 	}
 	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
-	if err := accept(tx, row); err != nil {
+	if err := accept(tx, row, nil); err != nil {
 		return nil, err
 	}
 	n := 0
@@ -41,7 +41,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 }
 
 // accept checks a message, and completes its content.
-func accept(tx *entity.Tx, row *pb.ScheduledMessage) (err error) {
+func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err error) {
 	most := scheduleMax.Of(tx)
 	switch wait := time.UnixMilli(row.At).Sub(tx.Now()); {
 	case wait <= 0:
@@ -49,7 +49,7 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage) (err error) {
 	case wait > most:
 		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %d days ahead", most/(24*time.Hour))
 	}
-	row.Content, err = conversation.Accept(tx, row.Content)
+	row.Content, err = conversation.Accept(tx, row.Content, replaced)
 	return err
 }
 
@@ -74,6 +74,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		return nil, noScheduled(req.Id)
 	}
 	row := waiting.Edit(tx, key)
+	replaced := row.Content
 	if req.Content != nil {
 		row.Content = req.Content
 	}
@@ -84,7 +85,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		// In the next millisecond, through the same timer as all others.
 		row.At = tx.Now().UnixMilli() + 1
 	}
-	if err := accept(tx, row); err != nil {
+	if err := accept(tx, row, replaced); err != nil {
 		return nil, err
 	}
 	put(tx, me, req.Id, row)
