@@ -29,5 +29,6 @@ func dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
 var requests = func() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialTLSContext = dialTLS
+	transport.MaxIdleConnsPerHost = transport.MaxIdleConns // There is only one server.
 	return &http.Client{Transport: transport}
 }()
