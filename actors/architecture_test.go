@@ -67,7 +67,7 @@ var imports = map[string]string{
 	"web":                         "",
 	"docs":                        "actors/entity actors/pb web",
 	"policies":                    "actors/entity actors/pb",
-	"archive":                     "actors/user actors/entity actors/pb gateway/wire policies",
+	"archive":                     "actors/conversation actors/user actors/entity actors/pb gateway/wire policies",
 	".":                           "actors/entity cmd", // The package that the main of a server calls.
 	"cmd":                         anything,
 	"bench":                       anything,

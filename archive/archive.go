@@ -5,6 +5,9 @@
 //	you/1.html, you/1.json, …       the rows about them, with the reason for which each is stored
 //	chats/17/1.html, …/1.json, …    the messages of a conversation, as they may read them now, and
 //	                                what is stored about them there
+//	files/1.html, files/1.json, …   the list of the files that they have uploaded
+//	files/yours/3-photo.jpg, …      these files
+//	files/received/4.ogg, …         those of others in direct conversations and groups, if they may fetch them
 //	manifest.json                   the other files with their sizes and checksums
 //
 // Nothing is stored on the server. A copy is made while it is downloaded, in pages of limited size.
@@ -36,13 +39,20 @@ type Source func(look func(v *entity.View)) error
 type Archive struct {
 	Who      entity.Caller
 	Source   Source
+	Fetch    Fetch  // nil: the copy has no files
 	Language string // one of Languages
 	At       time.Time
 }
 
 // Write writes the ZIP file.
 func (a Archive) Write(to io.Writer) error {
-	w := &writer{Archive: a, say: policies.Words(a.Language), files: newFiles(to, a), names: map[string]string{}, titles: map[uint64]string{}}
+	w := &writer{
+		Archive: a, say: policies.Words(a.Language), files: newFiles(to, a),
+		names: map[string]string{}, titles: map[uint64]string{}, attached: map[string]attachment{},
+	}
+	if err := w.ownFiles(); err != nil { // First, so that messages find them.
+		return err
+	}
 	w.you = w.newBook("you/", w.say("What is stored about you"))
 	if err := w.rows(w.you, w.Who.Ref()); err != nil {
 		return err
@@ -68,6 +78,9 @@ type writer struct {
 	titles map[uint64]string // of conversations
 	you    *book
 	chats  []chat
+
+	attached map[string]attachment // the files in the copy, by ref; about 200 bytes for each
+	own      int                   // the number of the person's files
 }
 
 // tracesPage is the number of the person's rows that are read at once to find other entities.
@@ -114,6 +127,10 @@ func (w *writer) index() error {
 			m = m.raw(" · ").moment(c.At)
 		}
 		m = m.raw("</span></a></li>")
+	}
+	if w.own > 0 {
+		m = m.raw("</ul><h2>").text(w.say("Files")).raw(`</h2><ul class="list"><li><a href="files/1.html"><b>`).text(w.say("Your files"))
+		m = m.raw(`</b><span class="soft">`).number(uint64(w.own)).raw("</span></a></li>")
 	}
 	m = m.raw("</ul><h2>").text(w.say("What is stored about you")).raw(`</h2><ul class="list">`)
 	m = m.contents(w.you.sections)

@@ -3,6 +3,7 @@ package archive
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 )
 
 // The limits of a page. A browser shows a page of 500 messages at once, also on an old phone.
@@ -30,6 +31,7 @@ type data struct {
 	ConversationID uint64            `json:"conversation_id,omitempty"`
 	Events         []json.RawMessage `json:"events,omitempty"` // messages, as Messages.History returns them
 	Rows           []row             `json:"rows,omitempty"`
+	Files          []attachment      `json:"files,omitempty"` // of these messages, or the person's own
 	bytes          int
 }
 
@@ -63,9 +65,12 @@ func (b *book) turn() error {
 	}
 	b.page++
 	b.items, b.day, b.open = 1, "", false
-	b.html = b.w.head(b.title, "../")
+	b.html = b.w.head(b.title, b.up())
 	return nil
 }
+
+// up leads from the folder of the pages to that of the index.
+func (b *book) up() string { return strings.Repeat("../", strings.Count(b.path, "/")) }
 
 // finish writes the current page. more means that another one follows.
 func (b *book) finish(more bool) error {

@@ -144,8 +144,10 @@ func (b *book) message(e *pb.Event, sent *pb.MessageSent) error {
 	if sent.Replied != nil {
 		m = m.raw(`<blockquote dir="auto"><b>`).text(w.name(sent.RepliedBy)).raw("</b> ").text(cut(w.gist(sent.Replied))).raw("</blockquote>")
 	}
-	b.html = m.raw(`<p dir="auto">`).text(w.gist(sent)).raw("</p></article>")
-	return nil
+	b.html = m.raw(`<p dir="auto">`).text(w.gist(sent)).raw("</p>")
+	err = b.attachments(e.Seq, sent.Content)
+	b.html = b.html.raw("</article>")
+	return err
 }
 
 // maxQuote is the length of the quoted part of a message, in characters.
@@ -184,6 +186,8 @@ func (w *writer) gist(sent *pb.MessageSent) string {
 		return named("Voice message")
 	case *pb.Content_Video:
 		return named("Video", t.Video.GetCaption())
+	case *pb.Content_Album:
+		return named("Album", t.Album.GetCaption())
 	case *pb.Content_File:
 		return named("File", t.File.GetName(), t.File.GetCaption())
 	case *pb.Content_Sticker:

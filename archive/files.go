@@ -2,6 +2,7 @@ package archive
 
 import (
 	"archive/zip"
+	"bytes"
 	"compress/flate"
 	"crypto/sha256"
 	"encoding/hex"
@@ -29,8 +30,9 @@ type manifest struct {
 
 type file struct {
 	Path   string `json:"path"`
-	Bytes  int    `json:"bytes"`
+	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
+	Ref    string `json:"ref,omitempty"` // of a file that somebody has uploaded
 }
 
 func newFiles(to io.Writer, a Archive) *files {
@@ -42,17 +44,27 @@ func newFiles(to io.Writer, a Archive) *files {
 	return &files{zip: z, at: at, manifest: manifest{Format: Format, MadeAt: at, UserID: a.Who.User, Language: a.Language}}
 }
 
-// add writes a file.
+// add writes a text.
 func (f *files) add(path string, content []byte) error {
-	sum := sha256.Sum256(content)
-	f.manifest.Files = append(f.manifest.Files, file{path, len(content), hex.EncodeToString(sum[:])})
-	w, err := f.zip.CreateHeader(&zip.FileHeader{Name: path, Method: zip.Deflate, Modified: f.at})
+	return f.write(file{Path: path}, zip.Deflate, bytes.NewReader(content))
+}
+
+// stream writes an uploaded file as it is: most are compressed already.
+func (f *files) stream(path, ref string, content io.Reader) error {
+	return f.write(file{Path: path, Ref: ref}, zip.Store, content)
+}
+
+func (f *files) write(entry file, method uint16, content io.Reader) error {
+	sum := sha256.New()
+	w, err := f.zip.CreateHeader(&zip.FileHeader{Name: entry.Path, Method: method, Modified: f.at})
 	if err == nil {
-		_, err = w.Write(content)
+		entry.Bytes, err = io.Copy(io.MultiWriter(w, sum), content)
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return fmt.Errorf("write a file of the copy: %w", err) // Its name must not get into a log.
 	}
+	entry.SHA256 = hex.EncodeToString(sum.Sum(nil))
+	f.manifest.Files = append(f.manifest.Files, entry)
 	return nil
 }
 

@@ -48,7 +48,8 @@ func (m markup) moment(at int64) markup {
 func (w *writer) head(title, up string) markup {
 	m := make(markup, 0, pageBytes/4).raw(`<!doctype html><html lang="`).text(w.Language).raw(`"><head><meta charset="utf-8">`)
 	m = m.raw(`<meta name="viewport" content="width=device-width,initial-scale=1">`)
-	m = m.raw(`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`)
+	// For some browsers no file on a disk is 'self'. Android opens them as content:.
+	m = m.raw(`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src 'self' file: content:">`)
 	m = m.raw("<title>").text(title).raw("</title><style>").raw(style).raw("</style></head><body>")
 	if up != "" {
 		m = m.raw(`<a class="home" href="`).raw(up).raw(`index.html">← `).text(w.say("Your data")).raw("</a>")
@@ -73,6 +74,7 @@ const style = `:root{color-scheme:light dark;--page:light-dark(#fff,#151a19);--w
 	`.day{text-align:center;margin:24px 0 8px;color:var(--soft);font-size:13px}` +
 	`article{width:fit-content;max-width:88%;margin:4px 0;padding:7px 12px;border-radius:14px;background:var(--well)}article.mine{margin-inline-start:auto;background:var(--mine)}` +
 	`article header{display:flex;gap:10px;align-items:baseline;font-size:13px}article header b{color:var(--accent)}article p{white-space:pre-wrap}article i{color:var(--soft)}` +
+	`img{display:block;max-width:100%;max-height:20rem;margin:4px 0;border-radius:8px}` +
 	`blockquote{border-inline-start:3px solid var(--accent);padding-inline-start:8px;margin:2px 0 4px;color:var(--soft);font-size:13px;white-space:pre-wrap}` +
 	`dl{display:grid;grid-template-columns:minmax(7rem,30%) 1fr;gap:2px 16px;padding:10px 14px;border:1px solid var(--line);border-radius:12px;margin:8px 0}` +
 	`dt{color:var(--soft)}dd{white-space:pre-wrap}nav{display:flex;gap:24px;margin-top:32px}nav a[rel=next]{margin-inline-start:auto}`

@@ -2053,6 +2053,7 @@ func (x *CarriesFileRequest) GetRef() string {
 type CarriesFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Published     bool                   `protobuf:"varint,2,opt,name=published,proto3" json:"published,omitempty"` // The message is in a channel or a page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2092,6 +2093,13 @@ func (x *CarriesFileResponse) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *CarriesFileResponse) GetPublished() bool {
+	if x != nil {
+		return x.Published
+	}
+	return false
 }
 
 type ReserveFilesRequest struct {
@@ -3593,9 +3601,10 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x12CarriesFileRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
-	"\x03ref\x18\x03 \x01(\tR\x03ref\")\n" +
+	"\x03ref\x18\x03 \x01(\tR\x03ref\"G\n" +
 	"\x13CarriesFileResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"?\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
+	"\tpublished\x18\x02 \x01(\bR\tpublished\"?\n" +
 	"\x13ReserveFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x16\n" +

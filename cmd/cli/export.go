@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/archive"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 )
 
@@ -35,8 +37,8 @@ func (ExportCmd) Help() string {
   kith export ann /secure/ann.zip --language ru
 
 Only root and the user who runs the server can do this. The file contains everything that the server stores
-about a person, and the messages that they may read. All their devices show that a copy was made. The server's
-log and kith inspections record it, too.`
+about a person, their files, and the messages that they may read, with the files of direct conversations and groups.
+All their devices show that a copy was made. The server's log and kith inspections record it, too.`
 }
 
 // Run saves the copy.
@@ -129,30 +131,73 @@ func (n *node) write(to io.Writer, who entity.Caller, language string, allowed f
 	if !slices.Contains(archive.Languages, language) {
 		language = archive.Languages[0]
 	}
-	return archive.Archive{Who: who, Language: language, At: n.host.Now(), Source: func(look func(v *entity.View)) (err error) {
-		for range busyTries {
-			select {
-			case <-n.draining:
-				return errors.New("the server is stopping")
-			default:
-			}
-			var refused error
-			busy := n.host.Look(who, func(v *entity.View) {
+	source := func(look func(v *entity.View)) error {
+		var refused error
+		err := n.patiently(func() error {
+			if busy := n.host.Look(who, func(v *entity.View) {
 				if refused = allowed(v); refused == nil {
 					look(v)
 				}
-			})
-			switch {
-			case busy == nil:
-				return refused
-			case busy.Code != entity.Overloaded && busy.Code != entity.Exhausted:
+			}); busy != nil {
 				return busy
 			}
-			err = busy
-			time.Sleep(busyPause)
+			return nil
+		}, isBusy)
+		return cmp.Or(err, refused)
+	}
+	fetch := func(place *pb.FilePlace) (*archive.Fetched, error) {
+		return n.fetchForCopy(who, place, func() error { return source(func(*entity.View) {}) })
+	}
+	return archive.Archive{Who: who, Language: language, At: n.host.Now(), Source: source, Fetch: fetch}.Write(to)
+}
+
+// fetchForCopy opens a file as a download does. It waits for a place among the transfers, but not for a store
+// that is down. allowed is called twice a second.
+func (n *node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *archive.Fetched, err error) {
+	err = n.patiently(func() error {
+		f, err := n.depot.Find(who, place, files.Whole)
+		if err != nil {
+			return err
+		}
+		body, err := f.Open(0, f.Bytes, allowed)
+		if err == nil {
+			fetched = &archive.Fetched{ReadCloser: body, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
 		}
 		return err
-	}}.Write(to)
+	}, func(err error) bool { return isBusy(err) && n.depot.Warning() == nil })
+	if errors.Is(err, files.ErrLost) {
+		err = archive.ErrLost
+	}
+	return fetched, err
+}
+
+// patiently calls try again while its error is one that passes.
+func (n *node) patiently(try func() error, passes func(error) bool) (err error) {
+	for range busyTries {
+		if err := n.running(); err != nil {
+			return err
+		}
+		if err = try(); err == nil || !passes(err) {
+			break
+		}
+		time.Sleep(busyPause)
+	}
+	return err
+}
+
+func isBusy(err error) bool {
+	code := entity.Public(err).Code
+	return code == entity.Overloaded || code == entity.Exhausted
+}
+
+// running returns an error once the node has begun to stop.
+func (n *node) running() error {
+	select {
+	case <-n.draining:
+		return errors.New("the server is stopping")
+	default:
+		return nil
+	}
 }
 
 // Permit implements httpapi.Admin.

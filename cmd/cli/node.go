@@ -64,6 +64,7 @@ type node struct {
 	outbound  *outbound.Worker
 	backups   string     // their folder
 	backingUp sync.Mutex // held while a backup is made
+	checking  sync.Mutex // held while the files are checked
 	erased    *erasureList
 	purger    *purger
 
@@ -283,14 +284,7 @@ func (l lasting) Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
 // checks returns the checks of /readyz.
 func (n *node) checks() []httpapi.Check {
 	return []httpapi.Check{
-		{Name: "serving", Ready: func() error {
-			select {
-			case <-n.draining:
-				return errors.New("the server is stopping")
-			default:
-				return nil
-			}
-		}},
+		{Name: "serving", Ready: n.running},
 		{Name: "disk", Ready: func() error {
 			if n.db.Low() {
 				return errors.New("the disk is nearly full: writes are refused")

@@ -14,6 +14,9 @@ import (
 // gets nothing a second later.
 const askEvery = 500 * time.Millisecond
 
+// ErrLost says that the store works, and does not have all bytes of a file.
+var ErrLost = entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again")
+
 // A Size selects a picture or one of its thumbnails.
 type Size uint8
 
@@ -89,7 +92,7 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 		case refused != nil:
 			return nil, refused
 		case found.Object == f.object:
-			return nil, d.metrics.problem(objectLost, entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again"))
+			return nil, d.metrics.problem(objectLost, ErrLost)
 		}
 		f.object = found.Object // An equal one has just taken its place.
 	}

@@ -65,7 +65,8 @@ func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileRespons
 			return nil, err
 		}
 	}
-	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName()}, nil
+	kind := conversation.Of(v).Type
+	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
 }
 
 // find runs on the owner. Others have been checked by whoever asks.

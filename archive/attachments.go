@@ -1,0 +1,204 @@
+package archive
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"path"
+	"strings"
+	"unicode"
+
+	conversations "kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A Fetch opens a file as a download by the person does. A refusal is an *entity.Error; reading fails
+// when the copy has to end.
+type Fetch func(place *pb.FilePlace) (*Fetched, error)
+
+// A Fetched is an open file.
+type Fetched struct {
+	io.ReadCloser
+	Kind pb.FileFacts_Kind
+	Mime string
+	Name string // empty: the person may not know it
+}
+
+// ErrLost is what a Fetch returns if the store works, and does not have a file that it should. The copy says
+// so and goes on, because otherwise one lost file would keep somebody from their data for ever.
+var ErrLost = errors.New("the file is lost")
+
+// An attachment is a file in the copy, or the reason why it is not there.
+type attachment struct {
+	Ref    string `json:"ref"`
+	Name   string `json:"name,omitempty"`
+	Path   string `json:"path,omitempty"`
+	Absent string `json:"absent,omitempty"` // a sentence for people
+
+	picture bool
+}
+
+// ownPage is the number of the person's files that are listed at once.
+const ownPage = 100
+
+// ownFiles writes all files that the person has uploaded, and the pages that list them.
+func (w *writer) ownFiles() error {
+	b := w.newBook("files/", w.say("Your files"))
+	for cursor, more := "", w.Fetch != nil; more; more = cursor != "" {
+		var page *pb.ListFilesResponse
+		var unread error
+		err := w.Source(func(v *entity.View) {
+			page, unread = entity.Ask[*pb.ListFilesResponse](v, &pb.ListFilesRequest{Cursor: cursor, Limit: ownPage})
+		})
+		if err = cmp.Or(err, unread); err != nil {
+			return err
+		}
+		for _, f := range page.Files {
+			if err := b.ownFile(f); err != nil {
+				return err
+			}
+		}
+		cursor = page.Cursor
+	}
+	return b.close()
+}
+
+func (b *book) ownFile(f *pb.FileItem) (err error) {
+	w := b.w
+	a := attachment{Ref: f.Ref, Name: f.Name, Absent: w.say("The upload of this file is not complete.")}
+	if f.State != pb.OwnFile_UPLOADING {
+		a, err = w.attach("files/yours/", &pb.FilePlace{Ref: f.Ref})
+	}
+	if err == nil {
+		err = b.turn()
+	}
+	if err != nil {
+		return err
+	}
+	w.own++
+	b.html = b.html.raw(`<article><header><b dir="auto">`).text(f.Name).raw("</b><time>").moment(f.At).raw("</time></header>")
+	b.show(a)
+	b.html = b.html.raw("</article>")
+	return nil
+}
+
+// attachments writes the files of a message that are not in the copy yet, and shows all of them in the page.
+func (b *book) attachments(seq uint64, content *pb.Content) error {
+	if b.w.Fetch == nil {
+		return nil
+	}
+	for _, ref := range conversations.Files(content) {
+		a, there := b.w.attached[ref]
+		if !there {
+			var err error
+			place := &pb.FilePlace{Ref: ref, ConversationId: b.data.ConversationID, Seq: seq}
+			if a, err = b.w.received(place, content.GetImage().GetOnce()); err != nil {
+				return err
+			}
+		}
+		b.show(a)
+	}
+	return nil
+}
+
+// received writes the file of a message, unless it has to stay where it is.
+func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
+	if once { // Also in the minute in which their device may fetch it.
+		return attachment{Ref: place.Ref, Absent: w.say("This picture opens only once.")}, nil
+	}
+	var carried *pb.CarriesFileResponse
+	var refused error
+	err := w.Source(func(v *entity.View) {
+		carried, refused = entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: place.ConversationId, Seq: place.Seq, Ref: place.Ref})
+	})
+	switch {
+	case err != nil:
+		return attachment{}, err
+	case refused != nil:
+		return w.absent(place.Ref, refused)
+	case carried.Published: // They are not about the person, and can have any size.
+		return attachment{Ref: place.Ref, Name: carried.Name, Absent: w.say("The files of channels and pages are not in this copy.")}, nil
+	}
+	return w.attach("files/received/", place)
+}
+
+// attach writes a file into a folder.
+func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err error) {
+	f, err := w.Fetch(place)
+	if err != nil {
+		return w.absent(place.Ref, err)
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	a = attachment{Ref: place.Ref, Name: f.Name, picture: f.Kind == pb.FileFacts_PICTURE}
+	a.Path = folder + fileName(len(w.attached)+1, f.Name, f.Mime)
+	w.attached[a.Ref] = a
+	return a, w.files.stream(a.Path, a.Ref, f)
+}
+
+// absent says why a file is not in the copy. It returns an error if it should be there.
+func (w *writer) absent(ref string, why error) (attachment, error) {
+	a, refused := attachment{Ref: ref}, &entity.Error{Code: entity.Internal}
+	switch errors.As(why, &refused); {
+	case errors.Is(why, ErrLost):
+		a.Absent = w.say("The server has lost this file.")
+	case refused.Code == entity.Expired || refused.Code == entity.NotFound:
+		a.Absent = w.say("This file was deleted.")
+	case refused.Code == entity.Denied || refused.Code == entity.Conflict:
+		a.Absent = w.say("This file is not available to you.")
+	default:
+		return a, fmt.Errorf("fetch a file: %w", why)
+	}
+	return a, nil
+}
+
+// show adds a file to the page.
+func (b *book) show(a attachment) {
+	b.data.Files = append(b.data.Files, a)
+	if a.Path == "" {
+		b.html = b.html.raw("<p><i>").text(a.Absent).raw("</i></p>")
+		return
+	}
+	folder, name := path.Split(a.Path)
+	address := b.up() + folder + url.PathEscape(name)
+	m := b.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
+	if a.picture {
+		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(b.w.say("Picture")).raw(`">`)
+	} else {
+		m = m.text(name)
+	}
+	b.html = m.raw("</a></p>")
+}
+
+// The limits of a file's name in bytes. Windows allows 260 characters for a whole path.
+const (
+	maxStemBytes      = 80
+	maxExtensionBytes = 16
+)
+
+// extensions has one for each type that the server can tell by the bytes.
+var extensions = map[string]string{
+	"image/jpeg": ".jpg", "image/png": ".png", "image/gif": ".gif", "image/webp": ".webp",
+	"audio/wav": ".wav", "audio/flac": ".flac", "audio/ogg": ".ogg", "audio/mpeg": ".mp3", "audio/mp4": ".m4a", "audio/webm": ".webm",
+	"video/mp4": ".mp4", "video/quicktime": ".mov", "video/webm": ".webm",
+}
+
+// fileName returns a name that every system can save. The number makes it unique, and keeps it apart from
+// names such as CON. Only a document keeps the extension that somebody has given it.
+func fileName(number int, name, mime string) string {
+	name = strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.Letter, unicode.Mark, unicode.Digit) || r == '.' || r == '-' {
+			return r
+		}
+		return '_'
+	}, name)
+	extension := path.Ext(name)
+	if len(extension) < len(".x") || len(extension) > maxExtensionBytes {
+		extension = ""
+	}
+	stem := strings.TrimSuffix(name, extension)
+	stem = strings.ToValidUTF8(stem[:min(len(stem), maxStemBytes)], "")
+	return strings.TrimRight(fmt.Sprint(number, "-", stem), ".-") + cmp.Or(extensions[mime], extension)
+}
