@@ -115,12 +115,12 @@ func (f *AdminFlags) address() (string, error) {
 type operator struct{ *node }
 
 // Backup implements httpapi.Admin. It never writes outside of the folder for backups.
-func (o operator) Backup(name string) (string, error) {
+func (o operator) Backup(name string) (dir string, copied httpapi.BackupFiles, err error) {
 	if strings.ContainsFunc(name, unicode.IsControl) {
-		return "", entity.Errorf(entity.Invalid, "the name of a backup must not have control characters")
+		return "", copied, entity.Errorf(entity.Invalid, "the name of a backup must not have control characters")
 	}
 	if !o.backingUp.TryLock() {
-		return "", entity.Errorf(entity.Conflict, "another backup is not finished yet")
+		return "", copied, entity.Errorf(entity.Conflict, "another backup is not finished yet")
 	}
 	defer o.backingUp.Unlock()
 	folder, dir := o.backups, filepath.Clean(name)
@@ -128,23 +128,27 @@ func (o operator) Backup(name string) (string, error) {
 		dir = filepath.Join(folder, dir)
 	}
 	if filepath.Dir(dir) != folder || dir == folder {
-		return "", entity.Errorf(entity.Denied, "backups are only written to %s; use a name in that folder, or set another one in operator.backup_dir", folder)
+		return "", copied, entity.Errorf(entity.Denied, "backups are only written to %s; use a name in that folder, or set another one in operator.backup_dir", folder)
 	}
 	if strings.HasSuffix(dir, unfinished) {
-		return "", entity.Errorf(entity.Invalid, "the name of a backup must not end with %s", unfinished)
+		return "", copied, entity.Errorf(entity.Invalid, "the name of a backup must not end with %s", unfinished)
 	}
 	if _, err := os.Lstat(dir); err == nil {
-		return "", entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
+		return "", copied, entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
 	}
 	began := time.Now()
-	err := errors.Join(o.checkpoint(dir), o.erased.update(), o.damage()) // A backup has the damage, too, and must not replace a good one.
+	copied, err = o.checkpoint(dir)
+	err = errors.Join(err, o.erased.update(), o.damage()) // A backup has the damage, too, and must not replace a good one.
 	if o.backupFailed.Store(err != nil); err != nil {
 		o.log.Error("a backup has failed", "dir", dir, "error", err)
-		return "", err
+		return "", copied, err
 	}
 	o.console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
-	o.log.Info("backed up", "dir", dir, "took", time.Since(began))
-	return dir, nil
+	o.log.Info("backed up", "dir", dir, "took", time.Since(began), "objects", copied.Objects)
+	if copied.Lost > 0 {
+		o.log.Error("objects of files are missing or truncated, also in the backup; run kith files check", "objects", copied.Lost)
+	}
+	return dir, copied, nil
 }
 
 // unfinished ends the name of a backup while it is written.
@@ -152,9 +156,9 @@ const unfinished = ".unfinished"
 
 // checkpoint writes a backup, which gets its name when it is complete. It first deletes what crashes have
 // left of others, because that has people's data.
-func (o operator) checkpoint(dir string) error {
+func (o operator) checkpoint(dir string) (copied httpapi.BackupFiles, err error) {
 	if err := keyfile.MakeFolder(o.backups); err != nil {
-		return fmt.Errorf("create the folder for backups: %w", err)
+		return copied, fmt.Errorf("create the folder for backups: %w", err)
 	}
 	files, err := os.ReadDir(o.backups)
 	for _, f := range files {
@@ -163,12 +167,12 @@ func (o operator) checkpoint(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("delete unfinished backups: %w", err)
+		return copied, fmt.Errorf("delete unfinished backups: %w", err)
 	}
-	if err := o.db.Checkpoint(dir + unfinished); err != nil {
-		return errors.Join(err, os.RemoveAll(dir+unfinished))
+	if copied, err = o.copyAll(dir + unfinished); err != nil {
+		return copied, errors.Join(err, os.RemoveAll(dir+unfinished))
 	}
-	return errors.Join(os.Rename(dir+unfinished, dir), keyfile.SyncFolder(o.backups))
+	return copied, errors.Join(os.Rename(dir+unfinished, dir), keyfile.SyncFolder(o.backups))
 }
 
 // DeadLetters implements httpapi.Admin.

@@ -32,8 +32,9 @@ func (BackupCmd) Help() string {
   kith backup now && kith verify data/backups/now
 
 Only root and the user who runs the server can do this. The server keeps running. The backup contains
-everything that was acknowledged before the command. On the same disk it takes milliseconds and shares files
-with the store, so copy it to another disk. It does not contain keys (<data_dir>/keys) and the configuration.`
+everything that was acknowledged before the command, with the files that people have uploaded, unless these are in
+S3. On the same disk it links and does not copy, so it is quick and takes no space: copy it to another disk. While
+it is made, the bytes of deleted files stay. It does not contain keys (<data_dir>/keys) and the configuration.`
 }
 
 // Run backs up.
@@ -47,7 +48,7 @@ func (c *BackupCmd) run(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n", done.Dir, done.TookMs)
+	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n%s", done.Dir, done.TookMs, backupFilesText(done.Files))
 	return err
 }
 
@@ -55,6 +56,9 @@ func (c *BackupCmd) run(out io.Writer) error {
 type RestoreCmd struct {
 	Src  string `arg:"" help:"Backup that kith backup made, or the data folder or store of a stopped server."`
 	Dest string `arg:"" help:"Data folder to create, or one without a store."`
+
+	FilesDir  string `placeholder:"DIR" help:"Where the new server has its files (files.dir). Default: files in DEST."`
+	FilesFrom string `placeholder:"DIR" help:"Where the stopped server has its files (files.dir). Default: files in SRC."`
 
 	NoVerify bool `help:"Do not check for damage first."`
 	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
@@ -68,6 +72,7 @@ func (RestoreCmd) Help() string {
 
   kith restore /backups/2026-03-01 /var/lib/kith
   kith serve --data-dir /var/lib/kith
+  kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
   kith restore --salvage ./data ./saved
 
 Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
@@ -93,6 +98,7 @@ type restored struct {
 	DataDir  string `json:"data_dir"`
 	Verified bool   `json:"verified"`
 	storage.Copied
+	Objects httpapi.BackupFiles `json:"objects"`
 }
 
 func (c *RestoreCmd) run(out, terminal io.Writer) error {
@@ -115,8 +121,13 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	if err := c.restoreErased(terminal); err != nil {
 		return err
 	}
+	// The store comes last, because it says that the restore is complete.
+	objects, err := c.restoreFiles(from, terminal)
+	if err != nil {
+		return fmt.Errorf("restore the files: %w", err)
+	}
 	if c.Salvage {
-		return c.salvage(from, out, terminal)
+		return c.salvage(from, objects, out, terminal)
 	}
 	to := filepath.Join(c.Dest, storeFolder)
 	far := &progress{out: terminal}
@@ -126,10 +137,22 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done})
+		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done, Objects: objects})
 	}
-	_, err = fmt.Fprintf(out, "restored %d files, %d bytes; start the server with: kith serve --data-dir %s\n\n%s\n", done.Files, done.Bytes, c.Dest, undone)
+	_, err = fmt.Fprintf(out, "restored %d files, %d bytes%s\n\n%s\n", done.Files, done.Bytes, c.howToStart(objects), undone)
 	return err
+}
+
+// howToStart ends the line that says what was restored.
+func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
+	if objects.Objects > 0 {
+		text = fmt.Sprintf(", and %d objects of people's files, %d bytes", objects.Objects, objects.Bytes)
+	}
+	text += "; start the server with: kith serve --data-dir " + c.Dest
+	if c.FilesDir != "" {
+		text += " --set files.dir=" + c.FilesDir
+	}
+	return text
 }
 
 // undone says what a restore takes back that people rely on.
@@ -169,12 +192,13 @@ type saved struct {
 	DataDir string   `json:"data_dir"`
 	Lost    []string `json:"lost"` // descriptions of what could not be read
 	storage.Salvaged
+	Objects httpapi.BackupFiles `json:"objects"`
 }
 
 // salvage restores what is readable.
-func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
+func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, terminal io.Writer) error {
 	far := &progress{out: terminal}
-	result := saved{From: from, DataDir: c.Dest, Lost: []string{}}
+	result := saved{From: from, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
 	result.Salvaged, err = storage.Salvage(from, filepath.Join(c.Dest, storeFolder), c.Older,
@@ -194,6 +218,9 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if objects.Lost > 0 {
+		lost(fmt.Sprintf("%d objects of people's files cannot be read", objects.Lost))
+	}
 	if c.JSON {
 		return printJSON(out, result)
 	}
@@ -205,13 +232,13 @@ func (c *RestoreCmd) salvage(from string, out, terminal io.Writer) error {
 	if len(result.Lost) > 0 {
 		fmt.Fprintln(terminal, afterSalvage)
 	}
-	_, err = fmt.Fprintf(out, "saved %d rows, %d bytes; start the server with: kith serve --data-dir %s\n", result.Rows, result.Bytes, c.Dest)
+	_, err = fmt.Fprintf(out, "saved %d rows, %d bytes%s\n", result.Rows, result.Bytes, c.howToStart(objects))
 	return err
 }
 
 const afterSalvage = `After the first start, run kith deadletters replay: work that failed at the damage, such as deleting expired
-messages, waits there. Then stop the server and run kith verify. An erasure misses messages to which only lost rows
-led, and it names them.`
+messages, waits there. Run kith files check, then stop the server and run kith verify. An erasure misses messages
+to which only lost rows led, and it names them.`
 
 // checkSalvaged returns an error if no server can use what was saved.
 func checkSalvaged(dir string, lost []string) error {

@@ -45,8 +45,9 @@ type commandLine struct {
 	Verify      VerifyCmd      `cmd:"" help:"Find damage and contradictions in a store."`
 	Rows        RowsCmd        `cmd:"" help:"Print everything in a store about a user or a conversation."`
 	Export      ExportCmd      `cmd:"" help:"Save everything that a running server stores about somebody."`
-	Backup      BackupCmd      `cmd:"" help:"Copy the store of a running server."`
+	Backup      BackupCmd      `cmd:"" help:"Copy the store and the files of a running server."`
 	Restore     RestoreCmd     `cmd:"" help:"Create a data folder from a backup."`
+	Files       FilesCmd       `cmd:"" help:"Find files that a running server has lost, and bytes that belong to none."`
 	Erase       EraseCmd       `cmd:"" help:"Delete a user and everything that the server stores about them."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`
 	Inspections InspectionsCmd `cmd:"" help:"List which operators have looked at people's data, and why."`

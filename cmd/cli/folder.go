@@ -31,7 +31,7 @@ const (
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
-	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, erasedFile, figuresFile, socketFile, restoredFile, purgedFile,
+	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, filesFolder, erasedFile, figuresFile, socketFile, restoredFile, purgedFile,
 	storeFolder + storage.DraftSuffix, "lost+found",
 }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -134,10 +135,16 @@ func (c *Console) backups(string, none) (backups, error) {
 	return all, nil
 }
 
+// BackupFileBytes is the file in a backup that has the size of its objects, which are too many to look at.
+const BackupFileBytes = "files/bytes.txt"
+
 func sizeOf(dir string) (bytes int64) {
+	if text, err := os.ReadFile(filepath.Join(dir, BackupFileBytes)); err == nil {
+		bytes, _ = strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64) // Then they are not counted.
+	}
 	files, _ := os.ReadDir(dir) // It may have been deleted meanwhile.
 	for _, f := range files {
-		if info, err := f.Info(); err == nil {
+		if info, err := f.Info(); err == nil && !f.IsDir() {
 			bytes += info.Size()
 		}
 	}

@@ -4,6 +4,7 @@
 //	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
 //	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
 //	followers  delete discarded objects; ask a tenant's scanner           (followers.go)
+//	check      compare the store with the rows                            (check.go)
 //
 // An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
 // Package httpapi speaks tus and HTTP ranges for it.
@@ -56,6 +57,7 @@ type Depot struct {
 	metrics   *metrics
 	transfers transfers
 	locks     locks
+	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
 
 	ctx     context.Context // ends with Stop
 	stop    context.CancelFunc

@@ -67,13 +67,26 @@ func (d *Depot) about(e entity.Entry, method string, req entity.Message) *entity
 	return &entity.Call{Method: d.Registry.ByName(method), To: e.Ref, Caller: entity.Caller{Tenant: e.Ref.Tenant}, Req: req}
 }
 
-// discard deletes an object, and what is left of its upload.
+// discard deletes the object of an ObjectDiscarded.
 func (d *Depot) discard(e entity.Entry) error {
 	found, err := await[*pb.DiscardedResponse](d, d.about(e, "Files.Discarded", &pb.DiscardedRequest{Seq: e.Seq}))
 	if err != nil || found.Object == "" {
 		return err
 	}
-	name := Name(e.Ref.Tenant, found.Object)
+	return d.delete(Name(e.Ref.Tenant, found.Object))
+}
+
+// Keeping calls do, and deletes no object until it returns. Its context ends with Stop.
+func (d *Depot) Keeping(do func(context.Context) error) error {
+	d.keeping.Lock()
+	defer d.keeping.Unlock()
+	return do(d.ctx)
+}
+
+// delete deletes an object, and what is left of its upload.
+func (d *Depot) delete(name string) error {
+	d.keeping.RLock()
+	defer d.keeping.RUnlock()
 	_, release, err := d.locks.take(d.ctx, name)
 	if err != nil {
 		return err

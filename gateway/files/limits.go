@@ -32,7 +32,7 @@ const (
 )
 
 // Descriptors returns how many files a Depot has open at most: each transfer its upload, and what is made of it.
-func Descriptors(transfers int) int { return 2*transfers + 2*maxChores }
+func Descriptors(transfers int) int { return 2*transfers + 2*maxChores + piles }
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 

@@ -13,13 +13,16 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/gateway/files"
 )
 
 // Admin has the actions that an operator can start.
 type Admin interface {
 	// Backup copies the current state of the store into a new directory in the folder for
-	// backups, and returns its path.
-	Backup(name string) (dir string, err error)
+	// backups, and returns its path and what it has of the files.
+	Backup(name string) (dir string, files BackupFiles, err error)
+	// CheckFiles compares the objects of files with the rows.
+	CheckFiles(deleteUnnamed bool) (files.Checked, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
 	DeadLetters(limit int) ([]entity.Parked, int, error)
@@ -61,8 +64,22 @@ type BackupRequest struct {
 
 // A BackupResult is the response of POST /admin/backup.
 type BackupResult struct {
-	Dir    string `json:"dir"`
-	TookMs int64  `json:"took_ms"`
+	Dir    string      `json:"dir"`
+	TookMs int64       `json:"took_ms"`
+	Files  BackupFiles `json:"files"`
+}
+
+// BackupFiles counts the objects in a backup, which have the bytes of files.
+type BackupFiles struct {
+	Objects int64 `json:"objects"`
+	Bytes   int64 `json:"bytes"`
+	Lost    int64 `json:"lost,omitempty"`  // others, which are missing or damaged
+	InS3    bool  `json:"in_s3,omitempty"` // so the backup has none
+}
+
+// A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.Checked.
+type FilesCheckRequest struct {
+	Delete bool `json:"delete"` // the objects that no row names
 }
 
 // An ExportRequest is the body of POST /admin/export. The response is a ZIP file.
@@ -205,7 +222,8 @@ type action struct {
 func (i *Internal) actions() map[string]action {
 	a := i.deps.Admin
 	return map[string]action{
-		admin + "backup": {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
+		admin + "backup":      {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
+		admin + "files/check": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return checkFiles(a, body) }},
 		admin + "erase": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req EraseRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
@@ -316,11 +334,20 @@ func backup(a Admin, body []byte) (any, error) {
 		return nil, entity.Errorf(entity.Invalid, `the body must be {"dir": "name-of-a-backup"}`)
 	}
 	began := time.Now()
-	dir, err := a.Backup(req.Dir)
+	dir, copied, err := a.Backup(req.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("back up to %s: %w", req.Dir, err)
 	}
-	return BackupResult{Dir: dir, TookMs: time.Since(began).Milliseconds()}, nil
+	return BackupResult{Dir: dir, TookMs: time.Since(began).Milliseconds(), Files: copied}, nil
+}
+
+// checkFiles handles POST /admin/files/check.
+func checkFiles(a Admin, body []byte) (any, error) {
+	var req FilesCheckRequest
+	if err := decodeStrictly(body, &req); err != nil {
+		return nil, entity.Errorf(entity.Invalid, `the body must be {} or {"delete": true}`)
+	}
+	return a.CheckFiles(req.Delete)
 }
 
 // decodeStrictly decodes a body that has no unknown fields.

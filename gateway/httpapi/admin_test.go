@@ -11,20 +11,23 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/files"
 )
 
 // A desk is an Admin that records its calls.
 type desk struct{ replayed int }
 
-func (d *desk) Backup(name string) (string, error) {
+func (d *desk) Backup(name string) (string, BackupFiles, error) {
 	switch name {
 	case "taken":
-		return "", entity.Errorf(entity.Conflict, "it exists already")
+		return "", BackupFiles{}, entity.Errorf(entity.Conflict, "it exists already")
 	case "broken":
-		return "", errors.New("the disk has failed")
+		return "", BackupFiles{}, errors.New("the disk has failed")
 	}
-	return "/backups/" + name, nil
+	return "/backups/" + name, BackupFiles{}, nil
 }
+
+func (*desk) CheckFiles(bool) (files.Checked, error) { return files.Checked{}, nil }
 
 func (d *desk) DeadLetters(limit int) ([]entity.Parked, int, error) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)

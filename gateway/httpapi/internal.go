@@ -180,7 +180,7 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith deadletters`, `kith clock` and `kith mark`, "+admin)
+		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith files`, `kith deadletters`, `kith clock` and `kith mark`, "+admin)
 	case !ctx.IsGet() && !ctx.IsHead():
 		refuseInternal(ctx, fasthttp.StatusMethodNotAllowed, "only GET is allowed here")
 	default:

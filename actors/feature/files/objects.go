@@ -1,0 +1,156 @@
+package files
+
+import (
+	"errors"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// These functions are for backups and checks. They read the rows of a whole store, outside of Steps.
+
+// An Object is one that the rows of a store name.
+type Object struct {
+	Tenant entity.Tenant
+	Name   string
+	Bytes  uint64 // 0: it belongs to an unfinished upload, so it need not exist
+}
+
+// browsedAtOnce is the number of rows or entities that one View reads: far less than step_reads.
+const browsedAtOnce = 500
+
+// An inventory is one call of Objects.
+type inventory struct {
+	registry *entity.Registry
+	rows     entity.Reader
+	policy   entity.Policy // It only bounds the rows of a View, and tenants that are not served have none.
+	yield    func(Object) error
+}
+
+// Objects calls yield with each object that a store needs, until that fails. One may come twice. From the
+// beginning of its upload until it is discarded, an object is named at every moment: by the row of the upload,
+// by the tell to its shelf, and by the shelf.
+func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) error) error {
+	in := &inventory{registry: registry, rows: rows, yield: yield}
+	in.policy, _ = entity.Profile("dev")
+	tenants, err := entity.ReadTenants(rows)
+	if err != nil {
+		return err
+	}
+	for _, t := range tenants {
+		for i := range shelfDigits {
+			if err := in.shelf(entity.Name(t, shelfName(shelfDigits[i:]))); err != nil {
+				return err
+			}
+		}
+		if err := in.owners(t); err != nil {
+			return err
+		}
+	}
+	return in.told()
+}
+
+// StoredBytes returns the size of the objects on the shelves of a tenant.
+func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (bytes uint64, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *policy}
+	for i := range shelfDigits {
+		err = errors.Join(err, in.browse(entity.Name(t, shelfName(shelfDigits[i:])), func(v *entity.View) {
+			size, _ := shelfSizes.Get(v)
+			bytes += size.GetBytes()
+		}))
+	}
+	return bytes, err
+}
+
+func (in *inventory) shelf(ref entity.Ref) error {
+	var last pb.ShelvedContentKey
+	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
+		for key, row := range contents.ScanAfter(v, nil, last) {
+			if last, found = key, append(found, Object{ref.Tenant, row.Object, row.Bytes}); len(found) == browsedAtOnce {
+				return found, true
+			}
+		}
+		return found, false
+	})
+}
+
+func (in *inventory) owners(t entity.Tenant) error {
+	for last := (entity.Ref{Tenant: t, Kind: pb.Kind_USER}); ; {
+		next, err := entity.EntitiesAfter(in.rows, last, browsedAtOnce)
+		if err != nil || len(next) == 0 {
+			return err
+		}
+		for _, last = range next {
+			if err := in.owner(last); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// owner finds the unfinished uploads of a user, and the files that no shelf knows: after a salvage these are
+// still served from the object of their upload.
+func (in *inventory) owner(ref entity.Ref) error {
+	var last pb.OwnFileKey
+	var unread error
+	err := in.pages(ref, func(v *entity.View) (found []Object, more bool) {
+		looked := 0
+		for key, f := range user.Files.ScanAfter(v, nil, last) {
+			shelved := false
+			if f.Content != "" {
+				unread = in.browse(shelfOf(v, f.Content), func(shelf *entity.View) { shelved = contents.Has(shelf, pb.ShelvedContentKey{Content: f.Content}) })
+			}
+			if unread != nil {
+				return nil, false
+			}
+			if !shelved && f.State != pb.OwnFile_REFUSED {
+				found = append(found, Object{ref.Tenant, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts)})
+			}
+			if last, looked = key, looked+1; looked == browsedAtOnce {
+				return found, true
+			}
+		}
+		return found, false
+	})
+	return errors.Join(err, unread)
+}
+
+// told finds the objects that are on their way to a shelf.
+func (in *inventory) told() (failed error) {
+	each := func(t *entity.Tell) bool {
+		if req, ok := t.Call.Req.(*pb.ShelveRequest); ok && failed == nil {
+			failed = in.yield(Object{t.From.Tenant, req.Object, req.Bytes})
+		}
+		return failed == nil
+	}
+	for shard := range uint16(entity.Shards) {
+		if err := errors.Join(in.registry.Outbox(in.rows, shard, each), in.registry.DeadLetters(in.rows, shard, each)); err != nil {
+			return err
+		}
+	}
+	return failed
+}
+
+// pages yields what page finds in an entity, until it has no more.
+func (in *inventory) pages(ref entity.Ref, page func(v *entity.View) (found []Object, more bool)) error {
+	for more := true; more; {
+		var found []Object
+		if err := in.browse(ref, func(v *entity.View) { found, more = page(v) }); err != nil {
+			return err
+		}
+		for _, o := range found {
+			if err := in.yield(o); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (in *inventory) browse(ref entity.Ref, look func(v *entity.View)) error {
+	if out := in.registry.Browse(in.rows, ref, &in.policy, look); out.Err != nil {
+		return out.Err
+	}
+	return nil
+}

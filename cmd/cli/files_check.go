@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/gateway/files"
+	"kith/gateway/httpapi"
+)
+
+// FilesCmd has the operator's commands for files.
+type FilesCmd struct {
+	Check FilesCheckCmd `cmd:"" help:"Compare the folder or the bucket for files with what a running server expects there."`
+}
+
+// FilesCheckCmd finds objects that are missing, and those that nothing needs.
+type FilesCheckCmd struct {
+	AdminFlags
+
+	Delete bool `help:"Delete the objects that no row names."`
+	JSON   bool `name:"json" help:"Print the result as one line of JSON."`
+}
+
+// Help is what `kith files check --help` says below its first line.
+func (FilesCheckCmd) Help() string {
+	return `Examples:
+
+  kith files check
+  kith files check --delete
+  kith files check --json | jq .missing.names
+
+Only root and the user who runs the server can do this. The server keeps running. An object has the bytes of a file.
+The command lists all objects and compares their sizes; it does not read them. Missing and truncated ones can be
+copied back from a backup. Objects that no row names are left by a restore, or by a deletion that became a dead letter;
+no erasure finds them. Those of the last hour are ignored.
+
+Do not use --delete if another server uses the same folder, or the same bucket and prefix, such as the one whose
+backup you are trying out: its newer files would be deleted. The exit code is 1 if problems remain.`
+}
+
+// Run checks.
+func (c *FilesCheckCmd) Run() error { return c.run(os.Stdout) }
+
+func (c *FilesCheckCmd) run(out io.Writer) error {
+	var done files.Checked
+	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete}, &done)
+	switch {
+	case err != nil:
+	case c.JSON:
+		err = printJSON(out, done)
+	default:
+		_, err = io.WriteString(out, checkedText(done))
+	}
+	switch {
+	case err != nil:
+		return err
+	case done.Missing.Objects+done.Truncated.Objects > 0:
+		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket")
+	case done.Unnamed.Objects > done.Deleted:
+		return errors.New("some objects belong to no file; kith files check --delete deletes them")
+	}
+	return nil
+}
+
+func checkedText(done files.Checked) string {
+	var text strings.Builder
+	list := func(what string, f files.Finding) {
+		for _, name := range f.Names {
+			fmt.Fprintln(&text, name, what)
+		}
+		if more := f.Objects - int64(len(f.Names)); more > 0 {
+			fmt.Fprintf(&text, "and %d more\n", more)
+		}
+	}
+	list("is missing", done.Missing)
+	list("has the wrong size", done.Truncated)
+	list("is named by no row", done.Unnamed)
+	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
+		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)
+	return text.String()
+}
+
+// CheckFiles implements httpapi.Admin.
+func (o operator) CheckFiles(deleteUnnamed bool) (files.Checked, error) {
+	if !o.checking.TryLock() {
+		return files.Checked{}, entity.Errorf(entity.Conflict, "another check of the files is not finished yet")
+	}
+	defer o.checking.Unlock()
+	done, err := o.depot.Check(func(yield func(string, int64) error) error {
+		rows := o.db.Snapshot()
+		return errors.Join(o.namedObjects(rows, yield), rows.Close())
+	}, deleteUnnamed)
+	o.log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
+		"unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
+	return done, err
+}
+
+// namedObjects calls yield with each object that rows name, as files.Names does.
+func (n *node) namedObjects(rows entity.Reader, yield func(name string, bytes int64) error) error {
+	return feature.Objects(n.host.Registry, rows, func(o feature.Object) error {
+		return yield(files.Name(o.Tenant, o.Name), int64(o.Bytes))
+	})
+}
