@@ -60,6 +60,9 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		for _, d := range list.Dialogs {
 			heads[d.ConversationId] = d.State.Head
 		}
+		if done, err := s.checkFiles(t, false); err != nil || done.Objects == 0 {
+			t.Errorf("the town has the files %+v, want a picture: %v", done, err)
+		}
 	}
 }
 
@@ -73,8 +76,8 @@ lev  Lev
     username: lev_lives
     speaks: en
 `)},
-	"topics.txt":    {Data: []byte("photo 😍\ngreeting 👋\n    hello\nquestion 🤔\nanything 👍\n")},
-	"answers.txt":   {Data: []byte("en\n    greeting: Hello yourself!\n    question: Perhaps.\n    anything: I see.\n")},
+	"topics.txt":    {Data: []byte("photo 😍\nvoice 👍\nfile 👍\ngreeting 👋\n    hello\nquestion 🤔\nanything 👍\n")},
+	"answers.txt":   {Data: []byte("en\n    greeting: Hello yourself!\n    file: I will read it.\n    voice: I hear you.\n    question: Perhaps.\n    anything: I see.\n")},
 	"chats/all.txt": {Data: []byte("group: Everybody\n    with: lev ann\n\nlev: This is the square.\n")},
 }
 
@@ -103,16 +106,25 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	})
 	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
 	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
-	for _, c := range []struct{ text, want string }{{"Hello!", "Hello yourself!"}, {"Is it far?", "Perhaps."}} {
-		send := &pb.SendRequest{ConversationId: direct.ConversationId, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: c.text}}}}
+	text := func(text string) *pb.Content { return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}} }
+	sound := &pb.Media{Ref: s.store(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}
+	for _, c := range []struct {
+		content *pb.Content
+		want    string
+	}{
+		{text("Hello!"), "Hello yourself!"}, {text("Is it far?"), "Perhaps."},
+		{&pb.Content{Type: &pb.Content_File{File: &pb.File{Media: sound}}}, "I will read it."},
+		{&pb.Content{Type: &pb.Content_Voice{Voice: &pb.Voice{Media: sound}}}, "I hear you."},
+	} {
+		send := &pb.SendRequest{ConversationId: direct.ConversationId, Content: c.content}
 		must(t, ann.Call(ctx, "Messages.Send", send, &pb.SendResponse{}))
 		select {
 		case got := <-said:
 			if got != c.want {
-				t.Errorf("the answer to %q is %q, want %q", c.text, got, c.want)
+				t.Errorf("the answer to %v is %q, want %q", c.content, got, c.want)
 			}
 		case <-ctx.Done():
-			t.Fatalf("nobody answers %q", c.text)
+			t.Fatalf("nobody answers %v", c.content)
 		}
 	}
 }

@@ -95,11 +95,18 @@ func (t *Town) chatOf(id uint64) *chat {
 
 // topicsOf returns the topics of a message.
 func (t *Town) topicsOf(content *pb.Content) []*topic {
+	var about string
 	switch content.GetType().(type) {
-	case *pb.Content_Image, *pb.Content_Video:
-		return []*topic{t.Script.topic(aboutPhoto), t.Script.topic(aboutAnything)}
+	case *pb.Content_Image, *pb.Content_Video, *pb.Content_Album:
+		about = aboutPhoto
+	case *pb.Content_Voice:
+		about = aboutVoice
+	case *pb.Content_File:
+		about = aboutFile
+	default:
+		return t.Script.topicsOf(content.GetText().GetText())
 	}
-	return t.Script.topicsOf(content.GetText().GetText())
+	return []*topic{t.Script.topic(about), t.Script.topic(aboutAnything)}
 }
 
 // addressed returns the resident who answers a message, or nil. That is the person whom it

@@ -29,7 +29,7 @@ const everybody = "everybody"
 //	    edit: The new text after an edit.
 //	    pin: yes
 //	    revoke: yes
-//	    photo: /art/dawn.svg          the text is its caption
+//	    photo: /art/dawn.svg          the text is its caption; "photo: painted" uploads a sunset
 //	    option: Saturday (ann chen)   makes the message a poll; the names are of voters
 //
 // Messages below the line [unread] are unread for visitors. Messages below the line [later]

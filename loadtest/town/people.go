@@ -37,6 +37,8 @@ func Read(files fs.FS) (*Script, error) {
 // The topics that are not recognized by their words.
 const (
 	aboutPhoto    = "photo"
+	aboutVoice    = "voice"
+	aboutFile     = "file"
 	aboutQuestion = "question" // everything with a question mark
 	aboutAnything = "anything"
 )
@@ -59,7 +61,7 @@ func (s *Script) readTopics(files fs.FS) error {
 		}
 		s.topics = append(s.topics, t)
 	}
-	for _, name := range []string{aboutPhoto, aboutQuestion, aboutAnything} {
+	for _, name := range []string{aboutPhoto, aboutVoice, aboutFile, aboutQuestion, aboutAnything} {
 		if s.topic(name) == nil {
 			return fmt.Errorf("topics.txt: there is no topic %s", name)
 		}

@@ -34,7 +34,7 @@ func (t *Town) say(ctx context.Context, c *chat) ([]deed, error) {
 		err = t.call(ctx, l.By, "Polls.Create", poll, made)
 		c.seqs[i] = made.Seq
 	} else {
-		req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: t.contentOf(l)}
+		req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: t.contentOf(ctx, l)}
 		if seq := c.lastOf(l.Reply, i); seq != 0 {
 			req.Reply = &pb.Reply{Seq: seq}
 		}
@@ -113,7 +113,14 @@ func textOf(text string) *pb.Content {
 const photoWidth, photoHeight = 960, 640
 
 // contentOf returns the content of a message.
-func (t *Town) contentOf(l *Line) *pb.Content {
+func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
+	if l.Photo == painted {
+		media, err := t.upload(ctx, t.people[l.By])
+		if t.report(ctx, err); err != nil { // The server may take no files.
+			return textOf(l.Text)
+		}
+		return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: media, Caption: l.Text}}}
+	}
 	if l.Photo != "" {
 		image := &pb.Image{Media: &pb.Media{Ref: l.Photo, Mime: "image/svg+xml"}, Width: photoWidth, Height: photoHeight, Caption: l.Text}
 		return &pb.Content{Type: &pb.Content_Image{Image: image}}

@@ -11,7 +11,7 @@ import (
 // small is a script without errors.
 var small = map[string]string{
 	"people.txt":     "ann  Ann\n    visitor: yes\nlev  Lev\n    speaks: en\n",
-	"topics.txt":     "photo 😍\nfood 😋\n    pie\nquestion 🤔\nanything 👍\n",
+	"topics.txt":     "photo 😍\nvoice 👍\nfile 👍\nfood 😋\n    pie\nquestion 🤔\nanything 👍\n",
 	"answers.txt":    "en\n    question: Perhaps.\n    anything: I see.\n",
 	"chats/all.txt":  "group: All\n    with: lev ann\n\nlev: Hello!\n    👋: ann\n",
 	"chats/pair.txt": "direct: lev ann\n\nlev: Hi!\n[later]\nlev: Still there?\n",
