@@ -5,9 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
 	feature "kith/actors/feature/files"
@@ -106,5 +111,23 @@ func (o operator) CheckFiles(deleteUnnamed bool) (files.Checked, error) {
 func (n *node) namedObjects(rows entity.Reader, yield func(name string, bytes int64) error) error {
 	return feature.Objects(n.host.Registry, rows, func(o feature.Object) error {
 		return yield(files.Name(o.Tenant, o.Name), int64(o.Bytes))
+	})
+}
+
+// storedFiles returns the metric for the size of all files. It reads sixteen rows for each tenant.
+func (n *node) storedFiles() prometheus.Collector {
+	tenants := slices.Collect(maps.Keys(n.config.Tenants))
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Size of all files with their thumbnails; equal ones count once."}, func() (sum float64) {
+		rows := n.db.Snapshot()
+		defer rows.Close() //nolint:errcheck // A view that was only read has no error.
+		for _, name := range tenants {
+			t, _ := n.host.Tenant(name)
+			bytes, err := feature.StoredBytes(n.host.Registry, rows, t, n.host.Policy(t))
+			if err != nil {
+				return math.NaN() // The damage has its own metric.
+			}
+			sum += float64(bytes)
+		}
+		return sum
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/monitor"
 	"kith/storage"
 )
 
@@ -23,6 +24,10 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 	}
 	if done, err := s.checkFiles(t, false); err != nil || done.Objects != 3 || done.Bytes != 20 {
 		t.Errorf("in the beginning: %+v, %v", done, err)
+	}
+	s.settled()
+	if report, err := s.console.Monitor.Report(""); err != nil || report.Now[monitor.FileBytes] != 20 {
+		t.Errorf("the console says %v, want 20 bytes of files: %v", report.Now, err)
 	}
 	var begun struct{ Ref string }
 	s.do(t, "ann", "Files.Begin", `{"bytes":100}`, &begun)

@@ -222,7 +222,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	n.depot.Serve(n.host, n.scannerLink)
 	n.host.Register(n.metrics)
-	n.metrics.MustRegister(n.db.Collector(), n.purger.collector())
+	n.metrics.MustRegister(n.db.Collector(), n.purger.collector(), n.storedFiles())
 	socket, err := n.config.operatorSocket()
 	if err != nil {
 		return err

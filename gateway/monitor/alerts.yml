@@ -74,6 +74,28 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Most events do not reach the webhook of {{ $labels.tenant }}. The console has its answers."}
 
+      - alert: KithFileStoreDown
+        expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
+        for: 6m
+        labels: {severity: critical}
+        annotations: {summary: "Files cannot be stored or read. The log says what the folder or the bucket answers."}
+
+      - alert: KithFileDiskFull
+        expr: increase(kith_files_problems_total{problem="disk_full"}[15m]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "Uploads are refused because the disk of files.dir is nearly full. Make room."}
+
+      - alert: KithFileLost
+        expr: increase(kith_files_problems_total{problem="object_lost"}[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "The bytes of a file are missing. Run kith files check."}
+
+      - alert: KithScannerSilent
+        expr: increase(kith_files_problems_total{problem="scanner_down"}[15m]) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "A scanner gives no verdict, so only their owners can fetch new files."}
+
       - alert: KithPanics
         expr: increase(kith_host_panics_total[1h]) + increase(kith_gateway_panics_total[1h]) + increase(kith_http_panics_total[1h]) > 0
         labels: {severity: warning}

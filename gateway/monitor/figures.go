@@ -27,6 +27,7 @@ const (
 	Memory      = "memory_bytes"
 	Free        = "free_bytes"
 	Stored      = "store_bytes"
+	FileBytes   = "file_bytes" // in the folder or the bucket
 )
 
 const (
@@ -55,6 +56,7 @@ var sources = []struct {
 	{Memory, "process_resident_memory_bytes", level},
 	{Free, "kith_storage_free_bytes", level},
 	{Stored, "kith_storage_disk_bytes", level},
+	{FileBytes, "kith_files_stored_bytes", level},
 }
 
 func level(r reading, metric string) float64    { return r.gauges[metric] }

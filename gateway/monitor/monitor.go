@@ -164,6 +164,7 @@ func (m *Monitor) Report(span string) (Report, error) {
 	if now[SendMs] > BudgetMs { // Then the first notice says why.
 		report.Notices[0].Since = m.slowSince()
 	}
+	report.Notices = append(report.Notices, r.since(m.hour[0]).fileNotices()...)
 	for _, metric := range gone {
 		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so the figures that need it are empty."})
 	}

@@ -170,3 +170,21 @@ func TestANoticeSaysSinceWhenMessagesAreSlow(t *testing.T) {
 		t.Errorf("since %v, want %v", got, want)
 	}
 }
+
+func TestAProblemWithFilesThatNeedsTheOperatorIsNoticedForAnHour(t *testing.T) {
+	s := start(t, "", noon)
+	problems := promauto.With(s.registry).NewCounterVec(prometheus.CounterOpts{Name: fileProblems}, []string{"problem"})
+	others := len(s.report("").Notices)
+	for _, problem := range []string{"false_type", "store_down", "disk_full", "object_lost", "scanner_down"} {
+		problems.WithLabelValues(problem).Inc()
+	}
+	if got := len(s.report("").Notices) - others; got != 4 {
+		t.Errorf("%d more notices, want 4", got)
+	}
+	if s.run(50*time.Minute, .0015); !strings.Contains(fmt.Sprint(s.report("").Notices), "A file is lost") {
+		t.Error("after 50 minutes there is no notice")
+	}
+	if s.run(20*time.Minute, .0015); strings.Contains(fmt.Sprint(s.report("").Notices), "A file is lost") {
+		t.Error("after 70 minutes there is still a notice")
+	}
+}

@@ -55,3 +55,21 @@ func (f Figures) notices() (all []Notice) {
 	}
 	return all
 }
+
+// fileTroubles are the problems with files that only the operator can mend.
+var fileTroubles = []struct{ problem, what, why, page string }{
+	{"store_down", "Files could not be stored or read", "The folder or the bucket has failed. The log says why.", "log"},
+	{"disk_full", "Uploads were refused: the disk is nearly full", "Make room on the disk of files.dir.", "storage"},
+	{"object_lost", "A file is lost", "Somebody has asked for bytes that are missing. Run kith files check.", ""},
+	{"scanner_down", "Files have waited for the scanner", "It has not given a verdict. Until it does, only their owners can fetch them.", ""},
+}
+
+// fileNotices is for a reading of about an hour, because a lost file or a silent scanner shows only now and then.
+func (r reading) fileNotices() (all []Notice) {
+	for _, t := range fileTroubles {
+		if n := r.counters[fileProblems+" "+t.problem]; n > 0 {
+			all = append(all, Notice{What: t.what, Why: fmt.Sprintf("%s Times in the last hour: %.0f.", t.why, n), Page: t.page})
+		}
+	}
+	return all
+}

@@ -37,6 +37,9 @@ const (
 	httpSeconds   = "kith_http_request_seconds"
 )
 
+// fileProblems is not added up: a reading has its name, a space and the problem.
+const fileProblems = "kith_files_problems_total"
+
 func read(families []*dto.MetricFamily, at time.Time) reading {
 	r := reading{at: at, gauges: map[string]float64{}, counters: map[string]float64{}, spreads: map[string]histogram{}, methods: map[string]calls{}}
 	for _, f := range families {
@@ -46,6 +49,8 @@ func read(families []*dto.MetricFamily, at time.Time) reading {
 			case name == socketCalls, name == socketSeconds, name == httpCalls, name == httpSeconds:
 				r.counters[name] = 0 // It is there.
 				r.addCalls(m)
+			case name == fileProblems:
+				r.counters[name+" "+label(m, "problem")] = m.Counter.GetValue()
 			case m.Gauge != nil:
 				r.gauges[name] += m.Gauge.GetValue()
 			case m.Counter != nil:

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 
-export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes';
+export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes' | 'file_bytes';
 export type Figures = Partial<Record<Figure, number>>;
 export interface Point { at: string; figures: Figures }
 export interface Past { from: string; step_seconds: number; points: Point[]; marks: { at: string; what: 'start' | 'backup'; name: string; took_ms?: number }[] }

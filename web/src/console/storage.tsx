@@ -17,6 +17,7 @@ export function Storage() {
         <>
           <Facts all={{
             'On disk': bytes(now.store_bytes), Free: bytes(now.free_bytes), 'Write to disk': `${number(now.disk_ms)} ms, p99`,
+            Files: `${number(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${bytes(now.file_bytes)}`,
             Counted: counted < 1 ? <span class="chip warn">{Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}</span> : instant(at),
           }} />
           <div class="asks">{filter}</div>
