@@ -10,5 +10,6 @@
 // The clients share the machine with the server, so they must be cheap: all of them run
 // on one event loop, with one goroutine, no locks, and frames that are encoded only
 // once. Package talk simulates the users, package oracle checks their messages, and
-// package echo measures the lower bound of the cost.
+// package echo measures the lower bound of the cost. The load with files (files.go) is
+// simpler, because there the bytes cost much more than the clients.
 package loadtest

@@ -23,7 +23,10 @@ type Plan struct {
 	Senders     int    // members who send
 	Connections int    // for an idle load
 	InFlight    int    // per sender
-	Size        int    // bytes of text
+	Size        int    // bytes of text, or of a document
+	Pictures    bool   // for a load with files: they are pictures, not documents
+	Width       int    // of these, in pixels
+	Stored      int    // files that are uploaded first
 	Duration    time.Duration
 	Warmup      time.Duration // before the measurement
 	Codec       talk.Codec

@@ -40,6 +40,8 @@ type Report struct {
 	BytesPerConnection *float64 `json:"bytes_per_connection"`
 	Fsyncs             *uint64  `json:"fsyncs"`
 
+	Files *FilesReport `json:"files,omitempty"` // only of a load with files, which has none of the above
+
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
 	Echo       *Report    `json:"echo,omitempty"` // the same load on a bare echo server, if requested
@@ -59,6 +61,8 @@ type Parameters struct {
 	Connections int     `json:"connections,omitempty"`
 	InFlight    int     `json:"inflight,omitempty"`
 	SizeBytes   int     `json:"size_bytes,omitempty"`
+	Width       int     `json:"width,omitempty"` // of pictures
+	Stored      int     `json:"stored,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
 	WarmupS     float64 `json:"warmup_s"`
 }
@@ -76,10 +80,13 @@ type Versions struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections,
-		WarmupS: p.Warmup.Seconds(),
+		Stored: p.Stored, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
 		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
+	}
+	if p.Pictures {
+		out.SizeBytes, out.Width = 0, p.Width
 	}
 	return out
 }
@@ -99,6 +106,8 @@ func (p Plan) String() string {
 	add("connections", q.Connections)
 	add("inflight", q.InFlight)
 	add("size", q.SizeBytes)
+	add("width", q.Width)
+	add("stored", q.Stored)
 	if q.DurationS != 0 {
 		parts = append(parts, fmt.Sprint("duration=", p.Duration))
 	}
@@ -208,6 +217,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 			return fmt.Sprintf("\033[31m%d\033[0m", n)
 		}
 		return fmt.Sprint(n)
+	}
+	if r.Files != nil {
+		r.Files.rows(row)
 	}
 	if r.Rate != nil {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)

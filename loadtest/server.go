@@ -23,6 +23,8 @@ type Server struct {
 	TLS bool
 	// URL is the WebSocket address for reading the history.
 	URL string
+	// HTTP is the address for files, such as "http://127.0.0.1:8000".
+	HTTP string
 	// Internal is the URL of the internal listener. It is empty if there is none, or if
 	// it may not be used.
 	Internal string

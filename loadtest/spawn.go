@@ -25,17 +25,18 @@ const (
 	tokenLife = 24 * time.Hour
 	// stopTimeout is how long a child process may take to end before it is killed.
 	stopTimeout = 20 * time.Second
-	// otherFiles is http.max_conns of a child: the load makes no connections to its
-	// HTTP listener.
+	// otherFiles is http.max_conns of a child, unless the load sets it: only one
+	// with files makes connections to its HTTP listener.
 	otherFiles = 16
 )
 
 // A Child is a server that this package has started. Stop ends it.
 type Child struct {
 	Server
-	process *exec.Cmd
-	input   io.Closer
-	dir     string // contains its store; Stop deletes it
+	process  *exec.Cmd
+	input    io.Closer
+	dir      string // contains its store; Stop deletes it
+	settings []string
 }
 
 // start runs a program and reads the line with which it reports that it is ready.
@@ -68,13 +69,13 @@ func start(ctx context.Context, ready any, program string, args ...string) (c *C
 // Spawn starts `program serve` with a new durable store in a folder below dir. An empty
 // dir stands for the system's folder for temporary files. The server accepts the given
 // number of connections: WebSockets, or raw TCP if raw is set, with TLS if secure is
-// set.
-func Spawn(ctx context.Context, program, dir string, connections int, raw, secure bool) (c *Child, err error) {
+// set. Each setting is KEY=VALUE.
+func Spawn(ctx context.Context, program, dir string, connections int, raw, secure bool, settings ...string) (c *Child, err error) {
 	dir, err = os.MkdirTemp(dir, "kith-load-")
 	if err != nil {
 		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
 	}
-	c = &Child{dir: dir}
+	c = &Child{dir: dir, settings: settings}
 	c.TLS = secure
 	c.Restart = func(ctx context.Context) error {
 		if err := c.end(); err != nil {
@@ -91,12 +92,15 @@ func Spawn(ctx context.Context, program, dir string, connections int, raw, secur
 // serve starts the server on its store.
 func (c *Child) serve(ctx context.Context, program string, connections int, raw bool) error {
 	data := filepath.Join(c.dir, "data")
-	var ready struct{ WebSocket, TCP, Internal string }
+	var ready struct{ WebSocket, HTTP, TCP, Internal string }
 	args := []string{"serve", "--json", "--data-dir", data, "--log-level", "error",
 		"--listen-ws", "127.0.0.1:0", "--listen-http", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0",
 		"--set", "tenants." + tenant + ".profile=bench",
 		"--set", fmt.Sprint("max_connections=", connections), "--set", fmt.Sprint("max_unauthenticated=", connections),
 		"--set", fmt.Sprint("http.max_conns=", otherFiles)}
+	for _, setting := range c.settings {
+		args = append(args, "--set", setting)
+	}
 	if raw {
 		args = append(args, "--listen-tcp", "127.0.0.1:0")
 	}
@@ -112,7 +116,7 @@ func (c *Child) serve(ctx context.Context, program string, connections int, raw 
 		return err
 	}
 	c.process, c.input, c.PID = started.process, started.input, started.PID
-	c.URL, c.Internal = ready.WebSocket, ready.Internal
+	c.URL, c.HTTP, c.Internal = ready.WebSocket, ready.HTTP, ready.Internal
 	at := ready.WebSocket
 	if raw {
 		at = ready.TCP

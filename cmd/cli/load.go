@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type LoadCmd struct {
 	Direct LoadDirectCmd `cmd:"" help:"Pairs of users who write to each other."`
 	Group  LoadGroupCmd  `cmd:"" help:"One group in which some members write and all receive."`
 	Idle   LoadIdleCmd   `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
+	Files  LoadFilesCmd  `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Echo   LoadEchoCmd   `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
@@ -139,6 +141,47 @@ func (c *LoadIdleCmd) Run() error {
 	return c.measure(plan, c.Connections, loadtest.Idle)
 }
 
+// LoadFilesCmd measures uploads and downloads.
+type LoadFilesCmd struct {
+	loadFlags
+	Users    int           `default:"16" help:"Number of users, who are in pairs. In each, one sends a file at a time."`
+	Size     string        `default:"256KiB" help:"Size of a document, such as 4096 or 200MiB."`
+	Pictures bool          `help:"Send pictures in JPEG instead, of which the server makes thumbnails."`
+	Width    int           `default:"2048" help:"Width of a picture in pixels."`
+	Stored   int           `placeholder:"N" help:"Upload N small files first."`
+	Duration time.Duration `default:"10s" help:"Time in which files are begun and measured."`
+	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement, and of the texts alone."`
+}
+
+// Help is what `kith load files --help` says below its first line.
+func (LoadFilesCmd) Help() string {
+	return `Examples:
+
+  kith load files --spawn --pictures
+  kith load files --spawn --users 8 --size 200MiB
+  kith load files --spawn --stored 100000
+
+Each file is uploaded by tus, sent, and fetched by its recipient, who compares every byte. A difference sets the exit
+code to 1. The load can write gigabytes. Without --spawn its files stay on the server, until its users are erased.`
+}
+
+// Run measures.
+func (c *LoadFilesCmd) Run() error {
+	size, ok := toInt(c.Size, "size_bytes")
+	switch {
+	case !ok:
+		return usage("--size must be " + wantInt("size_bytes"))
+	case c.Raw:
+		return usage("files need HTTP, so --raw cannot be used")
+	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
+		return usage("--duration must be at least 1s, and --warmup and --stored not negative")
+	}
+	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Pictures: c.Pictures, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
+	// Transfers may take half of the connections, and half of these without a lower limit for each person.
+	conns := 4 * (c.Users + loadtest.FileConnections)
+	return c.measure(plan, c.Users, loadtest.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
+}
+
 // LoadEchoCmd measures a bare echo server.
 type LoadEchoCmd struct {
 	talkFlags
@@ -179,8 +222,8 @@ const spareConnections = 50
 // A loadRun carries out a plan.
 type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error)
 
-// measure finds the server, or starts one, and measures it.
-func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun) error {
+// measure finds the server, or starts one with some settings, and measures it.
+func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
 	return c.report(plan, func(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
 		if !c.Spawn {
 			server, err := c.running()
@@ -199,7 +242,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun) er
 		if err != nil {
 			return nil, fmt.Errorf("find this program: %w", err)
 		}
-		child, err := loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS)
+		child, err := loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS, settings...)
 		if err != nil {
 			return nil, err
 		}
@@ -275,8 +318,9 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		return nil, errors.New("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
 	}
 	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: config.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
-	if c.TLS {
-		s.URL = "wss://" + webSocket + wire.SocketPath
+	web := cmp.Or(c.Addr, config.Listen.http())
+	if s.HTTP = "http://" + web; c.TLS {
+		s.URL, s.HTTP = "wss://"+webSocket+wire.SocketPath, "https://"+web
 	}
 	if internal != "" {
 		s.Internal = "http://" + internal

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/loadtest"
+)
+
+func (s *served) loaded(t *testing.T) *loadtest.Server {
+	t.Helper()
+	flags := loadFlags{DataDir: s.dir, Addr: s.webSocket(), Internal: s.ops.Addr().String(), Set: []string{"tenants.demo.profile=bench"}}
+	server, err := flags.running()
+	must(t, err)
+	return server
+}
+
+func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
+	for _, pictures := range []bool{false, true} {
+		s := serve(t, t.TempDir())
+		server := s.loaded(t)
+		server.HTTP = s.httpURL()
+		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
+		report, err := loadtest.Files(t.Context(), server, plan)
+		must(t, err)
+		var table bytes.Buffer
+		must(t, report.WriteTable(&table, false))
+		if r := report.Files; r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "each fetched and compared") {
+			t.Errorf("the report is\n%s", table.String())
+		}
+		s.settled()
+		if done, err := s.checkFiles(t, false); err != nil || done.Young > 0 || done.Objects != report.Files.Files+40 {
+			t.Errorf("after %d files and 40 more the server has %+v, want each to differ from all others", report.Files.Files, done)
+		}
+	}
+}
+
+func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
+	s := serve(t, t.TempDir())
+	to, err := url.Parse(s.httpURL())
+	must(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(to)
+	proxy.ModifyResponse = func(resp *http.Response) error {
+		body, err := io.ReadAll(resp.Body)
+		if resp.Request.Method == http.MethodGet {
+			body[len(body)-1]++
+		}
+		resp.Body = io.NopCloser(bytes.NewReader(body))
+		return err
+	}
+	between := httptest.NewServer(proxy)
+	defer between.Close()
+	server := s.loaded(t)
+	server.HTTP = between.URL
+	if _, err := loadtest.Files(t.Context(), server, loadtest.Plan{Users: 2, Size: 100_000, Duration: time.Second}); err == nil || !strings.Contains(err.Error(), "is not what was uploaded") {
+		t.Errorf("the error is %v, want the wrong byte", err)
+	}
+}
