@@ -139,12 +139,13 @@ func Exit(tx *entity.Tx, said entity.Message, user string) {
 	Info.Put(tx, info)
 }
 
-// Expel notes that somebody is not a member any more against their will.
+// Expel notes that somebody is not a member any more against their will, also if they had left just in time.
 func Expel(tx *entity.Tx, user string) {
 	key := memberKey(tx, user)
-	m := Members.Edit(tx, key)
-	m.Expelled = true
-	putMember(tx, key, m)
+	if m := Members.Edit(tx, key); m.Number != 0 && !m.Expelled {
+		m.Expelled = true
+		putMember(tx, key, m)
+	}
 }
 
 // unseat updates the rows of a member who has left with the event at seq.

@@ -70,7 +70,7 @@ func (x FileFacts_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileFacts_Kind.Descriptor instead.
 func (FileFacts_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60, 0}
 }
 
 type BeginFileRequest struct {
@@ -1414,6 +1414,7 @@ type JudgeFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Refused       bool                   `protobuf:"varint,2,opt,name=refused,proto3" json:"refused,omitempty"`
+	Undecided     bool                   `protobuf:"varint,3,opt,name=undecided,proto3" json:"undecided,omitempty"` // It has not given one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1462,6 +1463,13 @@ func (x *JudgeFileRequest) GetRefused() bool {
 	return false
 }
 
+func (x *JudgeFileRequest) GetUndecided() bool {
+	if x != nil {
+		return x.Undecided
+	}
+	return false
+}
+
 type JudgeFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1498,6 +1506,86 @@ func (*JudgeFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{25}
 }
 
+type RescanFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RescanFileRequest) Reset() {
+	*x = RescanFileRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RescanFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RescanFileRequest) ProtoMessage() {}
+
+func (x *RescanFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RescanFileRequest.ProtoReflect.Descriptor instead.
+func (*RescanFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *RescanFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type RescanFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RescanFileResponse) Reset() {
+	*x = RescanFileResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RescanFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RescanFileResponse) ProtoMessage() {}
+
+func (x *RescanFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RescanFileResponse.ProtoReflect.Descriptor instead.
+func (*RescanFileResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{27}
+}
+
 type DescribeFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
@@ -1507,7 +1595,7 @@ type DescribeFilesRequest struct {
 
 func (x *DescribeFilesRequest) Reset() {
 	*x = DescribeFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_files_files_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1607,7 @@ func (x *DescribeFilesRequest) String() string {
 func (*DescribeFilesRequest) ProtoMessage() {}
 
 func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_files_files_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1620,7 @@ func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesRequest.ProtoReflect.Descriptor instead.
 func (*DescribeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DescribeFilesRequest) GetRefs() []string {
@@ -1551,7 +1639,7 @@ type DescribeFilesResponse struct {
 
 func (x *DescribeFilesResponse) Reset() {
 	*x = DescribeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1651,7 @@ func (x *DescribeFilesResponse) String() string {
 func (*DescribeFilesResponse) ProtoMessage() {}
 
 func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1664,7 @@ func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesResponse.ProtoReflect.Descriptor instead.
 func (*DescribeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DescribeFilesResponse) GetFiles() []*OwnFile {
@@ -1596,7 +1684,7 @@ type UseFileRequest struct {
 
 func (x *UseFileRequest) Reset() {
 	*x = UseFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1696,7 @@ func (x *UseFileRequest) String() string {
 func (*UseFileRequest) ProtoMessage() {}
 
 func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1709,7 @@ func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileRequest.ProtoReflect.Descriptor instead.
 func (*UseFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UseFileRequest) GetId() uint64 {
@@ -1646,7 +1734,7 @@ type UseFileResponse struct {
 
 func (x *UseFileResponse) Reset() {
 	*x = UseFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1658,7 +1746,7 @@ func (x *UseFileResponse) String() string {
 func (*UseFileResponse) ProtoMessage() {}
 
 func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1671,7 +1759,7 @@ func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileResponse.ProtoReflect.Descriptor instead.
 func (*UseFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
 }
 
 type FileDueRequest struct {
@@ -1683,7 +1771,7 @@ type FileDueRequest struct {
 
 func (x *FileDueRequest) Reset() {
 	*x = FileDueRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1783,7 @@ func (x *FileDueRequest) String() string {
 func (*FileDueRequest) ProtoMessage() {}
 
 func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1796,7 @@ func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileDueRequest.ProtoReflect.Descriptor instead.
 func (*FileDueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FileDueRequest) GetId() uint64 {
@@ -1726,7 +1814,7 @@ type FileDueResponse struct {
 
 func (x *FileDueResponse) Reset() {
 	*x = FileDueResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1826,7 @@ func (x *FileDueResponse) String() string {
 func (*FileDueResponse) ProtoMessage() {}
 
 func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1839,7 @@ func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileDueResponse.ProtoReflect.Descriptor instead.
 func (*FileDueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
 }
 
 type ReviewFilesRequest struct {
@@ -1763,7 +1851,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1863,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1876,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -1806,7 +1894,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +1906,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +1919,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
 }
 
 type LocateFileRequest struct {
@@ -1843,7 +1931,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1943,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1956,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -1889,7 +1977,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +1989,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +2002,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -1948,7 +2036,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2048,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2061,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2001,7 +2089,7 @@ type CarriesFileRequest struct {
 
 func (x *CarriesFileRequest) Reset() {
 	*x = CarriesFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2101,7 @@ func (x *CarriesFileRequest) String() string {
 func (*CarriesFileRequest) ProtoMessage() {}
 
 func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2114,7 @@ func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CarriesFileRequest.ProtoReflect.Descriptor instead.
 func (*CarriesFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CarriesFileRequest) GetConversationId() uint64 {
@@ -2060,7 +2148,7 @@ type CarriesFileResponse struct {
 
 func (x *CarriesFileResponse) Reset() {
 	*x = CarriesFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2072,7 +2160,7 @@ func (x *CarriesFileResponse) String() string {
 func (*CarriesFileResponse) ProtoMessage() {}
 
 func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2085,7 +2173,7 @@ func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CarriesFileResponse.ProtoReflect.Descriptor instead.
 func (*CarriesFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CarriesFileResponse) GetName() string {
@@ -2112,7 +2200,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2212,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2225,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2162,7 +2250,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2262,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2275,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
 }
 
 type DetachPageRequest struct {
@@ -2200,7 +2288,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2300,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2313,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2250,7 +2338,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2350,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2363,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
 }
 
 type ForgetFilesPageRequest struct {
@@ -2288,7 +2376,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2388,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2401,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -2338,7 +2426,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2438,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2451,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 type CloseOnceRequest struct {
@@ -2375,7 +2463,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2475,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2488,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -2418,7 +2506,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2430,7 +2518,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2531,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 type ShelveRequest struct {
@@ -2457,7 +2545,7 @@ type ShelveRequest struct {
 
 func (x *ShelveRequest) Reset() {
 	*x = ShelveRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2557,7 @@ func (x *ShelveRequest) String() string {
 func (*ShelveRequest) ProtoMessage() {}
 
 func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2570,7 @@ func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelveRequest.ProtoReflect.Descriptor instead.
 func (*ShelveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ShelveRequest) GetContent() string {
@@ -2514,7 +2602,7 @@ type ShelveResponse struct {
 
 func (x *ShelveResponse) Reset() {
 	*x = ShelveResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2614,7 @@ func (x *ShelveResponse) String() string {
 func (*ShelveResponse) ProtoMessage() {}
 
 func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2627,7 @@ func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelveResponse.ProtoReflect.Descriptor instead.
 func (*ShelveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 type UnshelveRequest struct {
@@ -2552,7 +2640,7 @@ type UnshelveRequest struct {
 
 func (x *UnshelveRequest) Reset() {
 	*x = UnshelveRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2564,7 +2652,7 @@ func (x *UnshelveRequest) String() string {
 func (*UnshelveRequest) ProtoMessage() {}
 
 func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,7 +2665,7 @@ func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnshelveRequest.ProtoReflect.Descriptor instead.
 func (*UnshelveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *UnshelveRequest) GetContent() string {
@@ -2602,7 +2690,7 @@ type UnshelveResponse struct {
 
 func (x *UnshelveResponse) Reset() {
 	*x = UnshelveResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2702,7 @@ func (x *UnshelveResponse) String() string {
 func (*UnshelveResponse) ProtoMessage() {}
 
 func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2715,7 @@ func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnshelveResponse.ProtoReflect.Descriptor instead.
 func (*UnshelveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 type ShelvedRequest struct {
@@ -2640,7 +2728,7 @@ type ShelvedRequest struct {
 
 func (x *ShelvedRequest) Reset() {
 	*x = ShelvedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2740,7 @@ func (x *ShelvedRequest) String() string {
 func (*ShelvedRequest) ProtoMessage() {}
 
 func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2753,7 @@ func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedRequest.ProtoReflect.Descriptor instead.
 func (*ShelvedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ShelvedRequest) GetShelf() string {
@@ -2692,7 +2780,7 @@ type ShelvedResponse struct {
 
 func (x *ShelvedResponse) Reset() {
 	*x = ShelvedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2792,7 @@ func (x *ShelvedResponse) String() string {
 func (*ShelvedResponse) ProtoMessage() {}
 
 func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2805,7 @@ func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedResponse.ProtoReflect.Descriptor instead.
 func (*ShelvedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ShelvedResponse) GetObject() string {
@@ -2743,7 +2831,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +2843,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +2856,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -2787,7 +2875,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2799,7 +2887,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2812,7 +2900,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -2823,7 +2911,7 @@ func (x *DiscardedResponse) GetObject() string {
 }
 
 // FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
-// has accepted it.
+// has accepted it. It comes again whenever the scanner is asked again.
 type FileHeld struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -2833,7 +2921,7 @@ type FileHeld struct {
 
 func (x *FileHeld) Reset() {
 	*x = FileHeld{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +2933,7 @@ func (x *FileHeld) String() string {
 func (*FileHeld) ProtoMessage() {}
 
 func (x *FileHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +2946,7 @@ func (x *FileHeld) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileHeld.ProtoReflect.Descriptor instead.
 func (*FileHeld) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FileHeld) GetRef() string {
@@ -2878,7 +2966,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2978,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2991,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -2926,13 +3014,14 @@ type FileFacts struct {
 	Height        uint32                 `protobuf:"varint,7,opt,name=height,proto3" json:"height,omitempty"`
 	Blur          []byte                 `protobuf:"bytes,8,opt,name=blur,proto3" json:"blur,omitempty"`
 	ThumbnailMime string                 `protobuf:"bytes,9,opt,name=thumbnail_mime,json=thumbnailMime,proto3" json:"thumbnail_mime,omitempty"`
+	Checksums     []uint32               `protobuf:"fixed32,10,rep,packed,name=checksums,proto3" json:"checksums,omitempty"` // CRC-32C of the three parts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FileFacts) Reset() {
 	*x = FileFacts{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2944,7 +3033,7 @@ func (x *FileFacts) String() string {
 func (*FileFacts) ProtoMessage() {}
 
 func (x *FileFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2957,7 +3046,7 @@ func (x *FileFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileFacts.ProtoReflect.Descriptor instead.
 func (*FileFacts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FileFacts) GetKind() FileFacts_Kind {
@@ -3023,6 +3112,13 @@ func (x *FileFacts) GetThumbnailMime() string {
 	return ""
 }
 
+func (x *FileFacts) GetChecksums() []uint32 {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
+}
+
 // An OwnFile is a file that the user has uploaded. Its key is its id, which rises with the time.
 type OwnFile struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -3046,7 +3142,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3154,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3167,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -3170,7 +3266,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3278,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3291,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -3233,7 +3329,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3341,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3354,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Attached) GetRefs() []string {
@@ -3300,7 +3396,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3312,7 +3408,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3325,7 +3421,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -3351,7 +3447,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3459,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3472,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 // A ShelvedContent names the object that all files with one content share. It says nothing about people.
@@ -3391,7 +3487,7 @@ type ShelvedContent struct {
 
 func (x *ShelvedContent) Reset() {
 	*x = ShelvedContent{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3403,7 +3499,7 @@ func (x *ShelvedContent) String() string {
 func (*ShelvedContent) ProtoMessage() {}
 
 func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3416,7 +3512,7 @@ func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedContent.ProtoReflect.Descriptor instead.
 func (*ShelvedContent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ShelvedContent) GetObject() string {
@@ -3440,17 +3536,18 @@ func (x *ShelvedContent) GetFiles() uint32 {
 	return 0
 }
 
-// ShelfSize is the size of all objects of a shelf.
+// ShelfSize is the size of a shelf.
 type ShelfSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // Of its objects.
+	FileBytes     uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // Of its files. The limit is on these, or it would tell that a file is here already.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShelfSize) Reset() {
 	*x = ShelfSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3462,7 +3559,7 @@ func (x *ShelfSize) String() string {
 func (*ShelfSize) ProtoMessage() {}
 
 func (x *ShelfSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3475,12 +3572,19 @@ func (x *ShelfSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfSize.ProtoReflect.Descriptor instead.
 func (*ShelfSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ShelfSize) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
+	}
+	return 0
+}
+
+func (x *ShelfSize) GetFileBytes() uint64 {
+	if x != nil {
+		return x.FileBytes
 	}
 	return 0
 }
@@ -3570,11 +3674,15 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"S\n" +
 	"\x11UnscannedResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x04file\x18\x02 \x01(\v2\x11.kith.v1.FileItemR\x04file\">\n" +
+	"\x04file\x18\x02 \x01(\v2\x11.kith.v1.FileItemR\x04file\"\\\n" +
 	"\x10JudgeFileRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x18\n" +
-	"\arefused\x18\x02 \x01(\bR\arefused\"\x13\n" +
-	"\x11JudgeFileResponse\"*\n" +
+	"\arefused\x18\x02 \x01(\bR\arefused\x12\x1c\n" +
+	"\tundecided\x18\x03 \x01(\bR\tundecided\"\x13\n" +
+	"\x11JudgeFileResponse\"%\n" +
+	"\x11RescanFileRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\"\x14\n" +
+	"\x12RescanFileResponse\"*\n" +
 	"\x14DescribeFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\"?\n" +
 	"\x15DescribeFilesResponse\x12&\n" +
@@ -3642,7 +3750,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bFileHeld\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref:\v\x92\xb5\x18\a\b\xe0\x03\x10\x02\x18\x01\"6\n" +
 	"\x0fObjectDiscarded\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object:\v\x92\xb5\x18\a\b\xe1\x03\x10\x02\x18\x01\"\xdf\x02\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:\v\x92\xb5\x18\a\b\xe1\x03\x10\x02\x18\x01\"\x83\x03\n" +
 	"\tFileFacts\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.FileFacts.KindR\x04kind\x12\x12\n" +
 	"\x04mime\x18\x02 \x01(\tR\x04mime\x12\x14\n" +
@@ -3653,7 +3761,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x05width\x18\x06 \x01(\rR\x05width\x12\x16\n" +
 	"\x06height\x18\a \x01(\rR\x06height\x12\x18\n" +
 	"\x04blur\x18\b \x01(\fB\x04\xb0\xb5\x18\x01R\x04blur\x12+\n" +
-	"\x0ethumbnail_mime\x18\t \x01(\tB\x04\xb0\xb5\x18\x01R\rthumbnailMime\"6\n" +
+	"\x0ethumbnail_mime\x18\t \x01(\tB\x04\xb0\xb5\x18\x01R\rthumbnailMime\x12\"\n" +
+	"\tchecksums\x18\n" +
+	" \x03(\aB\x04\xb0\xb5\x18\x01R\tchecksums\"6\n" +
 	"\x04Kind\x12\f\n" +
 	"\bDOCUMENT\x10\x00\x12\v\n" +
 	"\aPICTURE\x10\x01\x12\t\n" +
@@ -3696,9 +3806,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x0eShelvedContent\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
-	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"^\n" +
+	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"}\n" +
 	"\tShelfSize\x12\x14\n" +
-	"\x05bytes\x18\x01 \x01(\x04R\x05bytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xc3\x11\n" +
+	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
+	"\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\x94\x12\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -3715,7 +3827,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06Finish\x12\x1a.kith.v1.FinishFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
 	"\tUnscanned\x12\x19.kith.v1.UnscannedRequest\x1a\x1a.kith.v1.UnscannedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12L\n" +
-	"\x05Judge\x12\x19.kith.v1.JudgeFileRequest\x1a\x1a.kith.v1.JudgeFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
+	"\x05Judge\x12\x19.kith.v1.JudgeFileRequest\x1a\x1a.kith.v1.JudgeFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x06Rescan\x12\x1a.kith.v1.RescanFileRequest\x1a\x1b.kith.v1.RescanFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12F\n" +
 	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12F\n" +
 	"\x03Due\x12\x17.kith.v1.FileDueRequest\x1a\x18.kith.v1.FileDueResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
@@ -3747,7 +3860,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileFacts_Kind)(0),             // 0: kith.v1.FileFacts.Kind
 	(OwnFile_State)(0),              // 1: kith.v1.OwnFile.State
@@ -3777,62 +3890,64 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*UnscannedResponse)(nil),       // 25: kith.v1.UnscannedResponse
 	(*JudgeFileRequest)(nil),        // 26: kith.v1.JudgeFileRequest
 	(*JudgeFileResponse)(nil),       // 27: kith.v1.JudgeFileResponse
-	(*DescribeFilesRequest)(nil),    // 28: kith.v1.DescribeFilesRequest
-	(*DescribeFilesResponse)(nil),   // 29: kith.v1.DescribeFilesResponse
-	(*UseFileRequest)(nil),          // 30: kith.v1.UseFileRequest
-	(*UseFileResponse)(nil),         // 31: kith.v1.UseFileResponse
-	(*FileDueRequest)(nil),          // 32: kith.v1.FileDueRequest
-	(*FileDueResponse)(nil),         // 33: kith.v1.FileDueResponse
-	(*ReviewFilesRequest)(nil),      // 34: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),     // 35: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),       // 36: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),      // 37: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),         // 38: kith.v1.FindFileRequest
-	(*CarriesFileRequest)(nil),      // 39: kith.v1.CarriesFileRequest
-	(*CarriesFileResponse)(nil),     // 40: kith.v1.CarriesFileResponse
-	(*ReserveFilesRequest)(nil),     // 41: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),    // 42: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),       // 43: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),      // 44: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),  // 45: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil), // 46: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),        // 47: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),       // 48: kith.v1.CloseOnceResponse
-	(*ShelveRequest)(nil),           // 49: kith.v1.ShelveRequest
-	(*ShelveResponse)(nil),          // 50: kith.v1.ShelveResponse
-	(*UnshelveRequest)(nil),         // 51: kith.v1.UnshelveRequest
-	(*UnshelveResponse)(nil),        // 52: kith.v1.UnshelveResponse
-	(*ShelvedRequest)(nil),          // 53: kith.v1.ShelvedRequest
-	(*ShelvedResponse)(nil),         // 54: kith.v1.ShelvedResponse
-	(*DiscardedRequest)(nil),        // 55: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),       // 56: kith.v1.DiscardedResponse
-	(*FileHeld)(nil),                // 57: kith.v1.FileHeld
-	(*ObjectDiscarded)(nil),         // 58: kith.v1.ObjectDiscarded
-	(*FileFacts)(nil),               // 59: kith.v1.FileFacts
-	(*OwnFile)(nil),                 // 60: kith.v1.OwnFile
-	(*FileSpace)(nil),               // 61: kith.v1.FileSpace
-	(*Attached)(nil),                // 62: kith.v1.Attached
-	(*OpenedOnce)(nil),              // 63: kith.v1.OpenedOnce
-	(*FileSender)(nil),              // 64: kith.v1.FileSender
-	(*ShelvedContent)(nil),          // 65: kith.v1.ShelvedContent
-	(*ShelfSize)(nil),               // 66: kith.v1.ShelfSize
-	(*Event)(nil),                   // 67: kith.v1.Event
+	(*RescanFileRequest)(nil),       // 28: kith.v1.RescanFileRequest
+	(*RescanFileResponse)(nil),      // 29: kith.v1.RescanFileResponse
+	(*DescribeFilesRequest)(nil),    // 30: kith.v1.DescribeFilesRequest
+	(*DescribeFilesResponse)(nil),   // 31: kith.v1.DescribeFilesResponse
+	(*UseFileRequest)(nil),          // 32: kith.v1.UseFileRequest
+	(*UseFileResponse)(nil),         // 33: kith.v1.UseFileResponse
+	(*FileDueRequest)(nil),          // 34: kith.v1.FileDueRequest
+	(*FileDueResponse)(nil),         // 35: kith.v1.FileDueResponse
+	(*ReviewFilesRequest)(nil),      // 36: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),     // 37: kith.v1.ReviewFilesResponse
+	(*LocateFileRequest)(nil),       // 38: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),      // 39: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),         // 40: kith.v1.FindFileRequest
+	(*CarriesFileRequest)(nil),      // 41: kith.v1.CarriesFileRequest
+	(*CarriesFileResponse)(nil),     // 42: kith.v1.CarriesFileResponse
+	(*ReserveFilesRequest)(nil),     // 43: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),    // 44: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),       // 45: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),      // 46: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),  // 47: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil), // 48: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),        // 49: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),       // 50: kith.v1.CloseOnceResponse
+	(*ShelveRequest)(nil),           // 51: kith.v1.ShelveRequest
+	(*ShelveResponse)(nil),          // 52: kith.v1.ShelveResponse
+	(*UnshelveRequest)(nil),         // 53: kith.v1.UnshelveRequest
+	(*UnshelveResponse)(nil),        // 54: kith.v1.UnshelveResponse
+	(*ShelvedRequest)(nil),          // 55: kith.v1.ShelvedRequest
+	(*ShelvedResponse)(nil),         // 56: kith.v1.ShelvedResponse
+	(*DiscardedRequest)(nil),        // 57: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),       // 58: kith.v1.DiscardedResponse
+	(*FileHeld)(nil),                // 59: kith.v1.FileHeld
+	(*ObjectDiscarded)(nil),         // 60: kith.v1.ObjectDiscarded
+	(*FileFacts)(nil),               // 61: kith.v1.FileFacts
+	(*OwnFile)(nil),                 // 62: kith.v1.OwnFile
+	(*FileSpace)(nil),               // 63: kith.v1.FileSpace
+	(*Attached)(nil),                // 64: kith.v1.Attached
+	(*OpenedOnce)(nil),              // 65: kith.v1.OpenedOnce
+	(*FileSender)(nil),              // 66: kith.v1.FileSender
+	(*ShelvedContent)(nil),          // 67: kith.v1.ShelvedContent
+	(*ShelfSize)(nil),               // 68: kith.v1.ShelfSize
+	(*Event)(nil),                   // 69: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileFacts.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	67, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	60, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	59, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
+	69, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	62, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	61, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	60, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	62, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	59, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
+	61, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
 	0,  // 11: kith.v1.FileFacts.kind:type_name -> kith.v1.FileFacts.Kind
 	1,  // 12: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	59, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
+	61, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
 	2,  // 14: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	4,  // 15: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
 	7,  // 16: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
@@ -3845,50 +3960,52 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	22, // 23: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
 	24, // 24: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
 	26, // 25: kith.v1.Files.Judge:input_type -> kith.v1.JudgeFileRequest
-	28, // 26: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	30, // 27: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	32, // 28: kith.v1.Files.Due:input_type -> kith.v1.FileDueRequest
-	34, // 29: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	36, // 30: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	38, // 31: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	39, // 32: kith.v1.Files.Carries:input_type -> kith.v1.CarriesFileRequest
-	41, // 33: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	43, // 34: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	45, // 35: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	47, // 36: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	49, // 37: kith.v1.Files.Shelve:input_type -> kith.v1.ShelveRequest
-	51, // 38: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
-	53, // 39: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
-	55, // 40: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	3,  // 41: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 42: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 43: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 44: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 45: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 46: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 47: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 48: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 49: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 50: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 51: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 52: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
-	29, // 53: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	31, // 54: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	33, // 55: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
-	35, // 56: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	37, // 57: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	37, // 58: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	40, // 59: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
-	42, // 60: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	44, // 61: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	46, // 62: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	48, // 63: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	50, // 64: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
-	52, // 65: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
-	54, // 66: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
-	56, // 67: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	41, // [41:68] is the sub-list for method output_type
-	14, // [14:41] is the sub-list for method input_type
+	28, // 26: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
+	30, // 27: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
+	32, // 28: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	34, // 29: kith.v1.Files.Due:input_type -> kith.v1.FileDueRequest
+	36, // 30: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	38, // 31: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	40, // 32: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	41, // 33: kith.v1.Files.Carries:input_type -> kith.v1.CarriesFileRequest
+	43, // 34: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	45, // 35: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	47, // 36: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	49, // 37: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	51, // 38: kith.v1.Files.Shelve:input_type -> kith.v1.ShelveRequest
+	53, // 39: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
+	55, // 40: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
+	57, // 41: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	3,  // 42: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 43: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 44: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 45: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 46: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 47: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 48: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 49: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 50: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 51: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 52: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 53: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
+	29, // 54: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	31, // 55: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	33, // 56: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	35, // 57: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
+	37, // 58: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	39, // 59: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	39, // 60: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	42, // 61: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
+	44, // 62: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	46, // 63: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	48, // 64: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	50, // 65: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	52, // 66: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
+	54, // 67: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
+	56, // 68: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
+	58, // 69: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	42, // [42:70] is the sub-list for method output_type
+	14, // [14:42] is the sub-list for method input_type
 	14, // [14:14] is the sub-list for extension type_name
 	14, // [14:14] is the sub-list for extension extendee
 	0,  // [0:14] is the sub-list for field type_name
@@ -3907,7 +4024,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   65,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

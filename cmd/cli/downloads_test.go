@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"image/jpeg"
 	"io"
@@ -117,6 +118,21 @@ func TestADownloadEndsWithTheRightToIt(t *testing.T) {
 	s.hasFiles(t, 0) // With its last message.
 }
 
+func TestAPausedDownloadDoesNotHoldUpAStop(t *testing.T) {
+	s := serve(t, t.TempDir())
+	ann := s.sharer(t, "ann")
+	paused := ann.start("GET", "/v1/files/"+ann.uploads(noise(32<<20), ""), nil)
+	sent := 0.0
+	soon(t, "the buffers are full", func() bool {
+		before := sent
+		time.Sleep(50 * time.Millisecond)
+		sent = s.counted(t, "kith_files_sent_bytes_total", "")
+		return sent == before
+	})
+	s.end(t)
+	must(t, paused.Body.Close())
+}
+
 func TestALinkOpensOnlyItsFile(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.httpURL()}
@@ -138,6 +154,13 @@ func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
 	ann.asks("GET", "/v1/files/"+hers, nil).want(t, 500, "has lost this file")
 	s.hasProblem(t, "object_lost")
 
+	must(t, os.WriteFile(filesIn(s.config.filesDir())[0], noise(len(file)), 0o600))
+	if resp, err := ann.try("GET", "/v1/files/"+hers, nil); err == nil {
+		if _, err := io.ReadAll(resp.Body); errors.Join(err, resp.Body.Close()) == nil {
+			t.Error("a file that the disk has changed arrives as if it were whole")
+		}
+	}
+
 	his := bob.uploads(file, "")
 	s.hasFiles(t, 1)
 	ann.gets("/v1/files/"+hers, file)
@@ -153,24 +176,35 @@ func TestAScannerHoldsAFileBackUntilItAnswers(t *testing.T) {
 	var decided atomic.Bool
 	scanner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var scan struct{ Data struct{ URL string } }
-		if err := json.NewDecoder(r.Body).Decode(&scan); err != nil || r.Header.Get("Webhook-Signature") == "" || !decided.Load() {
-			w.WriteHeader(http.StatusAccepted)
-			return
+		if err := json.NewDecoder(r.Body).Decode(&scan); err != nil || r.Header.Get("Webhook-Signature") == "" {
+			t.Errorf("the request is not signed, or not JSON: %v", err)
 		}
-		file := sharer{t: t}.asks("GET", scan.Data.URL, nil)
-		_, _ = fmt.Fprintf(w, `{"refused": %v}`, file.text != "harmless") // The server notices if that fails.
+		switch file := (sharer{t: t}).asks("GET", scan.Data.URL, nil).text; {
+		case file == "difficult":
+			w.WriteHeader(http.StatusAccepted)
+		case !decided.Load():
+			w.WriteHeader(http.StatusBadGateway)
+		default:
+			_, _ = fmt.Fprintf(w, `{"refused": %v}`, file != "harmless") // The server notices if that fails.
+		}
 	}))
 	t.Cleanup(scanner.Close)
 	s := serve(t, t.TempDir(), "tenants.demo.scanner.url="+scanner.URL)
 	ann, bob, club := s.sharer(t, "ann"), s.sharer(t, "bob"), s.club(t)
-	good, bad := ann.sends(club, "file", ann.uploads([]byte("harmless"), "")), ann.sends(club, "file", ann.uploads([]byte("a virus"), ""))
-	soon(t, "the scanner is asked", func() bool { return s.counted(t, "kith_files_problems_total", "scanner_down") > 0 })
+	send := func(file string) shared { return ann.sends(club, "file", ann.uploads([]byte(file), "")) }
+	difficult, good, bad := send("difficult"), send("harmless"), send("a virus")
+	soon(t, "the scanner fails", func() bool { return s.counted(t, "kith_files_problems_total", "scanner_down") > 0 })
 	bob.asks("GET", good.path(), nil).want(t, 409, "being checked")
 
-	decided.Store(true)
-	soon(t, "the scanner answers", func() bool { return bob.asks("GET", bad.path(), nil).StatusCode != 409 })
+	decided.Store(true) // The first file holds up no other.
+	soon(t, "the scanner answers", func() bool {
+		return bob.asks("GET", bad.path(), nil).StatusCode != 409 && bob.asks("GET", good.path(), nil).StatusCode != 409
+	})
+	bob.asks("GET", difficult.path(), nil).want(t, 409, "being checked")
 	bob.asks("GET", bad.path(), nil).want(t, 403, "not allowed here")
 	bob.gets(good.path(), []byte("harmless"))
 	s.hasProblem(t, "scan_refused")
-	s.hasFiles(t, 1)
+	s.hasFiles(t, 2)
+	ann.calls("Files.Delete", `{"ref":%q}`, difficult.ref)
+	scanner.Close() // Before the server from which it fetches.
 }

@@ -42,11 +42,16 @@ func (c Config) maxTransfers() int {
 }
 
 // depotFiles returns how many file descriptors the depot may need.
-func (c Config) depotFiles() int {
-	if c.Files.S3.Set() {
-		return files.Descriptors(c.maxTransfers()) + objects.MaxS3Connections
+func (c Config) depotFiles() (n int) {
+	for _, t := range c.Tenants {
+		if t.Scanner.URL != "" {
+			n += files.MaxScans
+		}
 	}
-	return files.Descriptors(c.maxTransfers())
+	if c.Files.S3.Set() {
+		n += objects.MaxS3Connections
+	}
+	return n + files.Descriptors(c.maxTransfers())
 }
 
 // openDepot creates the part that moves the bytes of files.
@@ -63,8 +68,8 @@ func (n *node) openDepot(registry *entity.Registry) error {
 	}
 	n.depot, err = files.New(files.Deps{
 		Registry: registry, Store: store, Dir: filepath.Join(n.config.filesDir(), uploadsFolder), MaxTransfers: n.config.maxTransfers(),
-		KeepFree: 2 * uint64(n.config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
-		Scanners: scanners, Post: n.outbound.Post, Log: n.log, Metrics: n.metrics,
+		KeepFree:    2 * uint64(n.config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
+		MemoryBytes: n.config.Files.MemoryBytes, Scanners: scanners, Post: n.outbound.Post, Log: n.log, Metrics: n.metrics,
 	})
 	return err
 }

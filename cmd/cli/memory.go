@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"kith/actors/host"
+	"kith/gateway/files"
 )
 
 const (
@@ -101,6 +102,7 @@ func (c *Config) fit(memory int64) {
 	}
 	c.Storage.CacheBytes = max(minStoreBytes, min(c.Storage.CacheBytes, memory/cacheShare))
 	c.Storage.MemTableBytes = max(minStoreBytes, min(c.Storage.MemTableBytes, memory/memTableShare))
+	c.Files.MemoryBytes = max(files.LeastMemoryBytes, min(c.Files.MemoryBytes, memory/goShare/2))
 	c.MaxConnections = max(1, min(c.MaxConnections, int(memory/connectionBytes)))
 	c.MaxUnauthenticated = min(c.MaxUnauthenticated, c.MaxConnections)
 }

@@ -103,6 +103,9 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 	if rest := int64(memory - memory/goShare - store); rest < memory/4 {
 		t.Errorf("the store takes %d MiB of 512, which leaves %d beside what Go may use", store>>20, rest>>20)
 	}
+	if got := small.Files.MemoryBytes; got > memory/goShare/2 {
+		t.Errorf("pictures may take %d MiB of 512", got>>20)
+	}
 	tiny := Default()
 	tiny.fit(1 << 20)
 	if err := tiny.Validate(); err != nil {

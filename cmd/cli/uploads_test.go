@@ -41,15 +41,19 @@ func (s *served) sharer(t *testing.T, user string) sharer {
 // start sends a request, and returns the response before its body.
 func (p sharer) start(verb, path string, body []byte, fields ...string) *http.Response {
 	p.t.Helper()
+	resp, err := p.try(verb, path, body, fields...)
+	must(p.t, err)
+	return resp
+}
+
+func (p sharer) try(verb, path string, body []byte, fields ...string) (*http.Response, error) {
 	req, err := http.NewRequest(verb, p.url+path, bytes.NewReader(body))
 	must(p.t, err)
 	req.Close = true
 	for field := range slices.Chunk(slices.Concat(p.fields, fields), 2) {
 		req.Header.Set(field[0], field[1])
 	}
-	resp, err := http.DefaultClient.Do(req)
-	must(p.t, err)
-	return resp
+	return http.DefaultClient.Do(req)
 }
 
 func (p sharer) asks(verb, path string, body []byte, fields ...string) answer {
@@ -212,8 +216,22 @@ func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
 	ann.patches(ref, 0, file[:50]).want(t, 204, "")
 	must(t, os.Truncate(filesIn(s.config.filesDir())[0], 20))
 	ann.patches(ref, 50, file[50:]).want(t, 409, "offset 0")
+	ann.patches(ref, 0, noise(70), "Upload-Checksum", "sha1 AAAA").want(t, 460, "") // These must not pass for the lost ones.
 	ann.patches(ref, ann.offset(ref), file).want(t, 204, "")
 	ann.gets("/v1/files/"+ref, file)
+}
+
+func TestARepeatedPostGoesOnWithItsUpload(t *testing.T) {
+	ann, file := serve(t, t.TempDir()).sharer(t, "ann"), noise(100)
+	fields := []string{"Idempotency-Key", "1", "Upload-Length", "100"}
+	ref := ann.asks("POST", "/v1/uploads", file[:40], fields...).want(t, 201, "").field("ref")
+	for range 2 {
+		if got := ann.asks("POST", "/v1/uploads", file, fields...).want(t, 201, ref).Header.Get("Upload-Offset"); got != "100" {
+			t.Errorf("the offset is %s, want 100", got)
+		}
+	}
+	ann.gets("/v1/files/"+ref, file)
+	ann.asks("POST", "/v1/uploads", file, "Upload-Defer-Length", "1").want(t, 400, "Upload-Length")
 }
 
 func TestAPieceWithAWrongChecksumDoesNotCount(t *testing.T) {
@@ -328,6 +346,12 @@ func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
 		t.Error("/readyz has no warning")
 	}
 	ann.calls("Files.Delete", `{"ref":%q}`, old)
+	for range 40 { // Some are on a shelf whose first deletion waits for S3.
+		unfinished := ann.begins(9)
+		ann.patches(unfinished, 0, noise(4)).want(t, 204, "")
+		ann.calls("Files.Delete", `{"ref":%q}`, unfinished)
+	}
+	s.hasFiles(t, 1)
 	s.end(t) // The deletion outlasts the server, too.
 
 	s3.Start()

@@ -3,6 +3,7 @@ package files
 import (
 	"fmt"
 
+	"kith/gateway/media"
 	"kith/gateway/outbound"
 	"kith/storage/objects"
 )
@@ -16,17 +17,27 @@ type Config struct {
 	// MaxTransfers bounds the uploads and downloads at one time. Default 512: each takes a buffer of 64 KiB
 	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
 	MaxTransfers int `koanf:"max_transfers"`
+	// MemoryBytes bounds what making thumbnails and cleaning films take together. A picture that needs more is
+	// refused: a photo takes about 6 bytes a pixel. Default 512 MiB, or a quarter of the memory if that is less.
+	MemoryBytes int64 `koanf:"memory_bytes"`
 }
 
 // DefaultConfig returns the defaults.
-func DefaultConfig() Config { return Config{MaxTransfers: 512} }
+func DefaultConfig() Config { return Config{MaxTransfers: 512, MemoryBytes: media.DefaultMemoryBytes} }
 
-const mostTransfers = 100_000
+const (
+	mostTransfers = 100_000
+	// LeastMemoryBytes is enough for a picture of two million pixels.
+	LeastMemoryBytes = 32 << 20
+)
 
 // Validate reports what is wrong with c, apart from S3. The error begins with a key.
 func (c Config) Validate() error {
 	if c.MaxTransfers < 1 || c.MaxTransfers > mostTransfers {
 		return fmt.Errorf("max_transfers is %d; it must be from 1 to %d", c.MaxTransfers, mostTransfers)
+	}
+	if c.MemoryBytes < LeastMemoryBytes {
+		return fmt.Errorf("memory_bytes is %d; it must be at least %d", c.MemoryBytes, LeastMemoryBytes)
 	}
 	return nil
 }

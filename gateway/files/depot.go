@@ -3,7 +3,7 @@
 //
 //	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
 //	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
-//	followers  delete discarded objects; ask a tenant's scanner           (followers.go)
+//	followers  delete discarded objects; ask a tenant's scanner           (followers.go, scan.go)
 //	check      compare the store with the rows                            (check.go)
 //
 // An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/gateway/limit"
 	"kith/gateway/media"
 	"kith/gateway/outbound"
 	"kith/storage/objects"
@@ -44,6 +45,7 @@ type Deps struct {
 	Dir          string // for unfinished uploads
 	KeepFree     uint64 // bytes of its disk that uploads leave to messages
 	MaxTransfers int
+	MemoryBytes  int64              // for cleaning
 	Scanners     map[string]Scanner // by the name of their tenant
 	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
 	Log          *slog.Logger
@@ -59,12 +61,13 @@ type Depot struct {
 	locks     locks
 	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
 
-	ctx     context.Context // ends with Stop
-	stop    context.CancelFunc
-	chores  sync.WaitGroup
-	serving chan struct{} // closed when node and link are set
-	node    Node
-	link    func(owner entity.Caller, ref string) string
+	ctx      context.Context // ends with Stop
+	stop     context.CancelFunc
+	chores   sync.WaitGroup
+	serving  chan struct{} // closed when node and link are set
+	node     Node
+	scanners map[entity.Tenant]*scanner
+	link     func(owner entity.Caller, ref string) string
 
 	failure atomic.Pointer[error] // of the last use of the store
 }
@@ -79,14 +82,19 @@ func New(deps Deps) (*Depot, error) {
 		return nil, err
 	}
 	d := &Depot{Deps: deps, metrics: m, serving: make(chan struct{})}
-	d.transfers = transfers{most: deps.MaxTransfers, metrics: m}
+	d.cleaner.MemoryBytes = deps.MemoryBytes
+	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, of: map[limit.User]*sharer{}}
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	return d, nil
 }
 
 // Serve begins the work. link returns the address at which a scanner can fetch a file.
 func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) string) {
-	d.node, d.link = node, link
+	d.node, d.link, d.scanners = node, link, map[entity.Tenant]*scanner{}
+	for name, s := range d.Scanners {
+		t, _ := node.Tenant(name) // Both come from one configuration.
+		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
+	}
 	close(d.serving)
 	d.chores.Go(d.tidy) // Until Stop.
 }

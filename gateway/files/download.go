@@ -1,7 +1,9 @@
 package files
 
 import (
+	"context"
 	"errors"
+	"hash/crc32"
 	"io"
 	"time"
 
@@ -34,11 +36,12 @@ type File struct {
 	Name  string // may be empty
 	Bytes int64
 
-	depot  *Depot
-	who    entity.Caller
-	place  *pb.FilePlace
-	object string
-	offset int64 // in the object
+	depot    *Depot
+	who      entity.Caller
+	place    *pb.FilePlace
+	object   string
+	offset   int64    // in the object
+	checksum []uint32 // one, or none
 }
 
 // Find returns a file, or why the caller cannot fetch it.
@@ -55,6 +58,12 @@ func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, 
 		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.SmallBytes), int64(facts.Bytes+facts.MediumBytes)
 	case size != Whole && facts.MediumBytes > 0:
 		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.MediumBytes), int64(facts.Bytes)
+		size = Medium
+	default:
+		size = Whole
+	}
+	if int(size) < len(facts.Checksums) {
+		f.checksum = facts.Checksums[size : size+1]
 	}
 	return f, nil
 }
@@ -68,7 +77,7 @@ func (f *File) locate() (*pb.LocateFileResponse, error) {
 
 // Open returns a range of the file. allowed is called whenever the right to the file is checked again.
 func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) {
-	end, err := f.depot.transfers.begin(f.who)
+	_, end, err := f.depot.transfers.begin(f.who)
 	if err != nil {
 		return nil, err
 	}
@@ -100,14 +109,19 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 
 // A Download has bytes of a file for as long as its reader may have them. It must be closed.
 type Download struct {
-	file    *File
-	body    io.ReadCloser
-	allowed func() error
-	asked   time.Time
-	end     func()
+	file     *File
+	body     io.ReadCloser
+	allowed  func() error
+	asked    time.Time
+	end      func()
+	read     int64
+	checksum uint32 // of these bytes
 }
 
-// Read implements io.Reader.
+// Context returns a context that ends when the server stops.
+func (r *Download) Context() context.Context { return r.file.depot.ctx }
+
+// Read implements io.Reader. Of a whole file that the disk has changed, it keeps back the end.
 func (r *Download) Read(b []byte) (int, error) {
 	if time.Since(r.asked) >= askEvery {
 		r.asked = time.Now()
@@ -117,6 +131,10 @@ func (r *Download) Read(b []byte) (int, error) {
 		}
 	}
 	n, err := r.body.Read(b)
+	r.read, r.checksum = r.read+int64(n), crc32.Update(r.checksum, castagnoli, b[:n])
+	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 && r.checksum != f.checksum[0] {
+		return 0, f.depot.metrics.problem(objectLost, ErrLost)
+	}
 	r.file.depot.metrics.sent.Add(float64(n))
 	return n, err
 }

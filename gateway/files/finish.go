@@ -4,8 +4,8 @@ import (
 	"bufio"
 	"crypto/sha256"
 	"errors"
+	"hash/crc32"
 	"io"
-	"math"
 	"os"
 	"strings"
 
@@ -25,7 +25,7 @@ func (u *upload) finish() error {
 	if err != nil {
 		return err
 	}
-	sum, err := hashOf(object)
+	sum, err := measure(object, facts)
 	if err == nil {
 		err = u.Store.Put(u.ctx, u.name, object)
 	}
@@ -55,14 +55,24 @@ func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
 		return nil, "", u.refuse(falseType, errNoFilm)
 	case kind == media.Document:
 		return facts, u.file.Name(), nil
-	case kind == media.Picture:
-		facts.Kind, facts.Mime = pb.FileFacts_PICTURE, mime
-		return facts, u.file.Name() + cleaned, u.cleanPicture(facts)
 	}
-	if facts.Kind, facts.Mime = pb.FileFacts_FILM, mime; kind == media.Sound {
-		facts.Kind = pb.FileFacts_SOUND
+	facts.Mime = mime
+	path, err = u.cleanInTurn(kind, facts)
+	switch {
+	case err == nil, errors.Is(err, ErrDiskFull):
+		return facts, path, err
+	case errors.Is(err, media.ErrNotPicture):
+		err = u.refuse(falseType, errNoPicture)
+	case errors.Is(err, media.ErrNotFilm):
+		err = u.refuse(falseType, errNoFilm)
+	case errors.Is(err, media.ErrTooManyPixels):
+		err = u.refuse(tooManyPixels, entity.Errorf(entity.TooLarge, "this picture has too many pixels; make it smaller, or send it as a document"))
+	case errors.Is(err, media.ErrBusy):
+		err = u.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being prepared; try again"))
+	default:
+		err = u.stored(err)
 	}
-	return facts, u.file.Name(), u.cleanFilm()
+	return nil, "", err
 }
 
 var (
@@ -70,44 +80,40 @@ var (
 	errNoFilm    = entity.Errorf(entity.Invalid, "this is not a whole sound or film in a format that browsers play; send it as a document")
 )
 
-func (u *upload) cleanFilm() error {
-	switch err := media.CleanFilm(u.file); {
-	case errors.Is(err, media.ErrNotFilm):
-		return u.refuse(falseType, errNoFilm)
-	case err != nil:
-		return u.stored(err)
+func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string, err error) {
+	end, err := u.owner.turn(u.ctx)
+	if err != nil {
+		return "", err
 	}
-	return nil
+	defer end()
+	switch kind {
+	case media.Picture:
+		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleaned
+		return path, u.cleanPicture(path, facts)
+	case media.Sound:
+		facts.Kind = pb.FileFacts_SOUND
+	default:
+		facts.Kind = pb.FileFacts_FILM
+	}
+	return u.file.Name(), u.cleaner.Film(u.ctx, u.file)
 }
 
-func (u *upload) cleanPicture(facts *pb.FileFacts) error {
-	path := u.file.Name() + cleaned
+func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
 	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
-		return u.stored(err)
+		return err
 	}
-	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+	if err := u.requireRoom(u.row.Length); err != nil {
+		return err
+	}
+	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return u.stored(err)
+		return err
 	}
-	defer out.Close() //nolint:errcheck // The store syncs it.
 	w := bufio.NewWriterSize(out, bufferBytes)
 	p, err := u.cleaner.Picture(u.ctx, w, u.file, int64(u.row.Length))
-	if err == nil {
-		err = w.Flush()
-	}
-	switch {
-	case errors.Is(err, media.ErrNotPicture):
-		return u.refuse(falseType, errNoPicture)
-	case errors.Is(err, media.ErrTooManyPixels):
-		return u.refuse(tooManyPixels, entity.Errorf(entity.TooLarge, "this picture has too many pixels; make it smaller, or send it as a document"))
-	case errors.Is(err, media.ErrBusy):
-		return u.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many pictures are being prepared; try again"))
-	case err != nil:
-		return u.stored(err)
-	}
 	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
-	return nil
+	return errors.Join(err, w.Flush(), out.Close())
 }
 
 // refuse deletes an upload that can never be completed.
@@ -119,13 +125,20 @@ func (u *upload) refuse(p problem, why error) error {
 	return u.metrics.problem(p, why)
 }
 
-func hashOf(path string) ([]byte, error) {
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// measure returns the hash of an object, and adds the checksums of its parts to the facts.
+func measure(path string, facts *pb.FileFacts) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	buffer, h := buffers.Get().(*[bufferBytes]byte), sha256.New()
+	buffer, whole := buffers.Get().(*[bufferBytes]byte), sha256.New()
 	defer buffers.Put(buffer)
-	_, err = io.CopyBuffer(h, io.NewSectionReader(f, 0, math.MaxInt64), buffer[:])
-	return h.Sum(nil), errors.Join(err, f.Close())
+	for _, bytes := range []uint64{facts.Bytes, facts.MediumBytes, facts.SmallBytes} {
+		part := crc32.New(castagnoli)
+		_, failed := io.CopyBuffer(io.MultiWriter(whole, part), io.LimitReader(f, int64(bytes)), buffer[:])
+		facts.Checksums, err = append(facts.Checksums, part.Sum32()), errors.Join(err, failed)
+	}
+	return whole.Sum(nil), errors.Join(err, f.Close())
 }

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/limit"
+	"kith/gateway/media"
 )
 
 // Refusals that have a status of their own in HTTP.
@@ -27,12 +28,14 @@ const (
 	transfersEach = 32
 	// transfersEachBusy applies while half of all places are taken, so that a few people cannot take the rest.
 	transfersEachBusy = 2
+	// turnWait is how long a file waits until other files of its owner are clean.
+	turnWait = 30 * time.Second
 	// lockWait is how long a request waits for another one of the same upload to end.
 	lockWait = 5 * time.Second
 )
 
 // Descriptors returns how many files a Depot has open at most: each transfer its upload, and what is made of it.
-func Descriptors(transfers int) int { return 2*transfers + 2*maxChores + piles }
+func Descriptors(transfers int) int { return 2*transfers + 3*maxChores + piles }
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
@@ -43,30 +46,51 @@ type transfers struct {
 
 	mu  sync.Mutex // guards the fields below
 	all int
-	of  map[limit.User]int
+	of  map[limit.User]*sharer
+}
+
+// A sharer is somebody who has transfers.
+type sharer struct {
+	transfers int
+	// cleaning is full while one of their files is cleaned or waits for the cleaner. So people take turns there.
+	cleaning chan struct{}
+}
+
+// turn waits until no other file of the sharer is being cleaned. The turn lasts until end is called.
+func (s *sharer) turn(ctx context.Context) (end func(), err error) {
+	select {
+	case s.cleaning <- struct{}{}:
+		return func() { <-s.cleaning }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(turnWait):
+		return nil, media.ErrBusy
+	}
 }
 
 // begin takes a place until end is called.
-func (t *transfers) begin(who entity.Caller) (end func(), err error) {
+func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) {
 	user := limit.User{Tenant: who.Tenant, Number: who.Number}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch own := t.of[user]; {
+	if s = t.of[user]; s == nil {
+		s = &sharer{cleaning: make(chan struct{}, 1)}
+	}
+	switch {
 	case t.all >= t.most:
-		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
-	case own >= transfersEach || own >= transfersEachBusy && t.all >= t.most/2:
-		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
-	case t.of == nil:
-		t.of = map[limit.User]int{}
+		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
+	case s.transfers >= transfersEach || s.transfers >= transfersEachBusy && t.all >= t.most/2:
+		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
 	}
 	t.all++
-	t.of[user]++
+	s.transfers++
+	t.of[user] = s
 	t.metrics.transfers.Inc()
-	return sync.OnceFunc(func() {
+	return s, sync.OnceFunc(func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.all--
-		if t.of[user]--; t.of[user] == 0 {
+		if s.transfers--; s.transfers == 0 {
 			delete(t.of, user)
 		}
 		t.metrics.transfers.Dec()

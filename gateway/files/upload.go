@@ -27,6 +27,8 @@ type Upload struct {
 // A Piece is the next part of an upload.
 type Piece struct {
 	Offset uint64
+	// Again means that the server may have its first bytes already, which it then skips.
+	Again bool
 	// Body returns its bytes. Reading them must fail when the context ends, and with
 	// os.ErrDeadlineExceeded if they come too slowly.
 	Body func(context.Context) io.Reader
@@ -64,7 +66,7 @@ func (d *Depot) Resume(who entity.Caller, ref string) (Upload, error) {
 // Write adds a piece to an upload, and completes it after its last byte. What has arrived is kept, also if it
 // returns an error.
 func (d *Depot) Write(who entity.Caller, ref string, p Piece) (Upload, error) {
-	end, err := d.transfers.begin(who)
+	owner, end, err := d.transfers.begin(who)
 	if err != nil {
 		return Upload{}, err
 	}
@@ -74,8 +76,8 @@ func (d *Depot) Write(who entity.Caller, ref string, p Piece) (Upload, error) {
 		return Upload{}, err
 	}
 	defer u.release()
-	switch {
-	case p.Offset != u.durable:
+	switch u.owner = owner; {
+	case p.Offset != u.durable && !p.Again:
 		err = entity.Errorf(entity.Conflict, "this upload goes on at offset %d", u.durable)
 	case u.durable < u.row.Length:
 		err = u.write(p)
@@ -87,6 +89,7 @@ func (d *Depot) Write(who entity.Caller, ref string, p Piece) (Upload, error) {
 type upload struct {
 	*Depot
 	who     entity.Caller
+	owner   *sharer
 	ref     string
 	name    string // of its object
 	row     *pb.OwnFile
@@ -132,6 +135,11 @@ func (u *upload) write(p Piece) (err error) {
 	if err := u.requireRoom(u.row.Length - u.durable); err != nil {
 		return err
 	}
+	if u.durable < u.row.Received { // First, or the new bytes would pass for those that were lost.
+		if _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
+			return err
+		}
+	}
 	if u.file, err = os.OpenFile(u.partial(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return u.stored(err)
 	}
@@ -162,6 +170,12 @@ func (u *upload) receive(p Piece) (end uint64, err error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
 	defer buffers.Put(buffer)
 	body := p.Body(u.wanted)
+	if p.Hash != nil {
+		body = io.TeeReader(body, p.Hash)
+	}
+	if _, err := io.CopyN(io.Discard, body, int64(u.durable-p.Offset)); err != nil {
+		return u.durable, u.broken(err)
+	}
 	for end = u.durable; ; {
 		n, ended := fill(body, buffer[:])
 		if uint64(n) > u.row.Length-end {
@@ -170,9 +184,7 @@ func (u *upload) receive(p Piece) (end uint64, err error) {
 		if _, err := u.file.WriteAt(buffer[:n], int64(end)); err != nil {
 			return end, u.stored(err)
 		}
-		if end += uint64(n); p.Hash != nil {
-			p.Hash.Write(buffer[:n])
-		}
+		end += uint64(n)
 		u.metrics.received.Add(float64(n))
 		if ended != nil {
 			return end, u.broken(ended)

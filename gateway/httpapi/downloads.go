@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -140,13 +141,14 @@ type outflow struct {
 func (b *outflow) WriteTo(w io.Writer) (int64, error) {
 	b.conn.work() // The handler has returned already.
 	b.to = w
+	defer context.AfterFunc(b.Context(), func() { _ = b.conn.SetWriteDeadline(time.Now()) })() // If that fails, so does Write.
 	return b.Download.WriteTo(b)
 }
 
 // Write passes one buffer on. A player that has stopped reading loses its connection, and asks for a
 // range when it goes on.
 func (b *outflow) Write(buffer []byte) (int, error) {
-	if err := b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)); err != nil {
+	if err := errors.Join(b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)), b.Context().Err()); err != nil { // In this order.
 		return 0, err
 	}
 	return b.to.Write(buffer)

@@ -76,7 +76,7 @@ func (d *Door) create(x *exchange) *problem {
 	x.ctx.Response.Header.Set(fasthttp.HeaderLocation, uploadsPath+"/"+begun.Ref)
 	x.describe(files.Upload{Length: req.Bytes, Until: time.UnixMilli(begun.Until)})
 	if n := x.ctx.Request.Header.ContentLength(); n > 0 || n == inChunks {
-		if p := d.write(x, begun.Ref, 0); p != nil {
+		if p := d.write(x, begun.Ref, files.Piece{Again: true}); p != nil {
 			return p
 		}
 	}
@@ -89,7 +89,7 @@ func (d *Door) create(x *exchange) *problem {
 // announced returns what a request says about a new file.
 func (x *exchange) announced() (*pb.BeginFileRequest, *problem) {
 	length, err := strconv.ParseUint(cmp.Or(x.field("Upload-Length"), x.field(fasthttp.HeaderContentLength)), 10, 63)
-	if err != nil {
+	if err != nil || x.field("Upload-Defer-Length") != "" {
 		return nil, refuse(entity.Invalid, "Upload-Length must say how many bytes the file has")
 	}
 	meta := map[string]string{}
@@ -138,16 +138,16 @@ func (d *Door) upload(x *exchange) *problem {
 		if string(x.ctx.Request.Header.ContentType()) != tusType {
 			return unsupported(fasthttp.StatusUnsupportedMediaType, "the Content-Type must be %s", tusType)
 		}
-		return d.write(x, ref, offset)
+		return d.write(x, ref, files.Piece{Offset: offset})
 	}
 	return refuse(entity.Invalid, "X-HTTP-Method-Override must be HEAD, PATCH or DELETE")
 }
 
 // write adds the body of a request to an upload.
-func (d *Door) write(x *exchange, ref string, offset uint64) *problem {
+func (d *Door) write(x *exchange, ref string, piece files.Piece) *problem {
 	c := x.ctx.Conn().(*conn)
 	body := &inflow{conn: c, stream: x.ctx.Request.BodyStream(), announced: int64(x.ctx.Request.Header.ContentLength())}
-	piece := files.Piece{Offset: offset, Body: body.until}
+	piece.Body = body.until
 	if p := x.checksum(&piece); p != nil {
 		return p
 	}

@@ -9,7 +9,7 @@
 // cleaned bytes, so it cannot find a segment that the walk has not judged. Its pixels give the
 // thumbnails and the placeholder.
 //
-// CleanFilm overwrites the metadata of an MP4 or QuickTime file where it is, so that no offset in
+// Cleaner.Film overwrites the metadata of an MP4 or QuickTime file where it is, so that no offset in
 // the file changes and a large film is not copied.
 //
 // Cleaning protects people from what their devices add. It does not stop a sender who wants to

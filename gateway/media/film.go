@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,8 @@ import (
 const (
 	maxSamples    = 720_000
 	maxTableBytes = 12 + 12*maxSamples
+	// filmMemoryBytes is what a film with so many samples and with maxBoxes takes.
+	filmMemoryBytes = 80 << 20
 )
 
 // ErrNotFilm says that a file begins like an MP4 but is broken, or has too many parts to clean.
@@ -35,16 +38,29 @@ var filmBoxes = map[string][]string{
 // metadataHandlers mark the tracks in which action cameras, drones and phones record where they are.
 var metadataHandlers = []string{"meta", "camm"}
 
-// CleanFilm overwrites the metadata of an MP4, QuickTime or M4A file: places, devices, titles, the
+// Film overwrites the metadata of an MP4, QuickTime or M4A file: places, devices, titles, the
 // times of recording, and the samples of tracks with metadata unless the film is in fragments. The
 // file keeps its size. It is left as it is if it has another format, or if the error is ErrNotFilm.
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
-func CleanFilm(f *os.File) error {
+func (c *Cleaner) Film(ctx context.Context, f *os.File) error {
+	if err := c.takeCore(ctx); err != nil {
+		return err
+	}
+	defer c.cores.Release(1)
+	need := min(filmMemoryBytes, c.budget())
+	if err := c.acquire(ctx, c.memory, need); err != nil {
+		return err
+	}
+	defer c.memory.Release(need)
+	return blankFilm(f)
+}
+
+func blankFilm(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)
 	}
-	w := &filmWalk{mp4: mp4{r: f}, size: info.Size()}
+	w := &filmWalk{mp4: mp4{r: f, left: maxBoxes}, size: info.Size()}
 	if filmBrand(w.read(0, w.size, headBytes)) == "" {
 		return w.err
 	}

@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -72,7 +73,7 @@ func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 	defer f.Close()
 	_, err = f.Write(file)
 	must(t, err)
-	refusal := CleanFilm(f)
+	refusal := new(Cleaner).Film(context.Background(), f)
 	got, err := os.ReadFile(f.Name())
 	must(t, err)
 	if len(got) != len(file) || refusal != nil && (!errors.Is(refusal, ErrNotFilm) || !bytes.Equal(got, file)) {
@@ -82,7 +83,7 @@ func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 	readOnly, err := os.Open(f.Name())
 	must(t, err)
 	defer readOnly.Close()
-	if err := CleanFilm(readOnly); refusal == nil && err != nil {
+	if err := new(Cleaner).Film(context.Background(), readOnly); refusal == nil && err != nil {
 		t.Errorf("the second call gives %v", err)
 	}
 	return got, refusal
@@ -194,7 +195,7 @@ func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
 	}
 }
 
-func FuzzSniffAndCleanFilm(f *testing.F) {
+func FuzzSniffAndFilm(f *testing.F) {
 	for _, name := range []string{"film.mov", "fragments.mp4", "voice.webm", "voice.opus", "voice.mp3"} {
 		f.Add(sample(f, name))
 	}
@@ -222,6 +223,6 @@ func BenchmarkFilm(b *testing.B) {
 		if kind, _ := Sniff(f, size); kind != Film {
 			b.Fatal("it is no film")
 		}
-		must(b, errors.Join(err, CleanFilm(f)))
+		must(b, errors.Join(err, new(Cleaner).Film(context.Background(), f)))
 	}
 }

@@ -11,11 +11,14 @@ import (
 // each second.
 const maxBoxes = 1 << 18
 
+// maxSniffedBoxes bounds those that are read to find its tracks, which happens outside of a Cleaner.
+const maxSniffedBoxes = 1 << 10
+
 // mp4 reads the boxes of an MP4 or QuickTime file. After the first error it finds nothing more.
 type mp4 struct {
-	r     io.ReaderAt
-	count int
-	err   error
+	r    io.ReaderAt
+	left int // boxes that may still be read
+	err  error
 }
 
 // box has its header at start, and its content between body and end.
@@ -29,7 +32,7 @@ type box struct {
 func (m *mp4) boxes(parent box) iter.Seq[box] {
 	return func(yield func(box) bool) {
 		for at := parent.body; at < parent.end && m.err == nil; {
-			if m.count++; m.count > maxBoxes {
+			if m.left--; m.left < 0 {
 				m.refuse("it has too many boxes")
 				return
 			}

@@ -64,7 +64,7 @@ type PictureInfo struct {
 	Blur []byte
 }
 
-// Cleaner bounds what all pictures use together, so a server has one. The zero value works.
+// Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
 type Cleaner struct {
 	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
 	Cores int
@@ -81,11 +81,7 @@ type Cleaner struct {
 // src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
 // dst or ctx is returned as such, and never as ErrNotPicture.
 func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (PictureInfo, error) {
-	c.once.Do(func() {
-		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
-		c.memory = semaphore.NewWeighted(c.budget())
-	})
-	if err := c.acquire(ctx, c.cores, 1); err != nil {
+	if err := c.takeCore(ctx); err != nil {
 		return PictureInfo{}, err
 	}
 	defer c.cores.Release(1)
@@ -115,6 +111,14 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 		return PictureInfo{}, fmt.Errorf("write the picture: %w", err)
 	}
 	return info, nil
+}
+
+func (c *Cleaner) takeCore(ctx context.Context) error {
+	c.once.Do(func() {
+		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
+		c.memory = semaphore.NewWeighted(c.budget())
+	})
+	return c.acquire(ctx, c.cores, 1)
 }
 
 func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryBytes) }

@@ -63,17 +63,13 @@ func pictureType(head []byte) string {
 	return ""
 }
 
-// filmBrands name the kinds of MP4 that browsers play. HEIC, AVIF and Canon's raw pictures are
-// made of the same boxes, and have one of stillBrands among theirs.
-var (
-	filmBrands = []string{"isom", "iso2", "iso3", "iso4", "iso5", "iso6", "iso7", "iso8", "iso9", "mp41", "mp42", "avc1",
-		"dash", "cmfc", "mmp4", "3gp4", "3gp5", "3gp6", "MSNV", "XAVC", "M4V ", "M4A ", "M4B ", "qt  "}
-	stillBrands = []string{"mif1", "msf1", "heic", "heix", "hevc", "avif", "avis", "crx "}
-)
+// stillBrands mark HEIC, AVIF and Canon's raw pictures, which are made of the same boxes as films. Makers
+// invent brands for films, so all others count as one.
+var stillBrands = []string{"mif1", "msf1", "heic", "heix", "hevc", "avif", "avis", "crx "}
 
 // filmBrand returns the main brand of a film, or "" for any other file.
 func filmBrand(head []byte) string {
-	if !hasAt(head, 4, "ftyp") || len(head) < 12 || !slices.Contains(filmBrands, string(head[8:12])) {
+	if !hasAt(head, 4, "ftyp") || len(head) < 12 || slices.Contains(stillBrands, string(head[8:12])) {
 		return ""
 	}
 	for at := 16; at+4 <= len(head) && int64(at) < int64(big.Uint32(head)); at += 4 {
@@ -89,7 +85,7 @@ func sniffMP4(f io.ReaderAt, size int64, head []byte) (Kind, string) {
 	if brand == "" {
 		return Document, documentType
 	}
-	m := &mp4{r: f}
+	m := &mp4{r: f, left: maxSniffedBoxes}
 	var handlers []string
 	for track := range m.boxes(m.find(box{end: size}, "moov")) {
 		if track.name == "trak" {

@@ -31,6 +31,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(finish),
 	entity.Query(unscanned),
 	entity.Command(judge),
+	entity.Command(rescan),
 	entity.FollowedBy(entity.Follower{Name: "scans", Events: []proto.Message{&pb.FileHeld{}}}),
 
 	entity.Query(list),
@@ -67,6 +68,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(discarded),
 	entity.Verify(pb.Kind_NAME, checkShelf),
 	entity.FollowedBy(entity.Follower{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
+	entity.FollowedBy(entity.Follower{Name: "uploads", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
 }}
 
 const (

@@ -33,7 +33,7 @@ func shelve(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
 	if row.Files > 0 {
 		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
 	}
-	resize(tx, row.Bytes, req.Bytes)
+	resize(tx, int64(req.Bytes-row.Bytes), int64(req.Bytes))
 	contents.Put(tx, key, &pb.ShelvedContent{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
 	return &pb.ShelveResponse{}, nil
 }
@@ -45,25 +45,27 @@ func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, err
 		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: req.Object})
 	case row.Files > 1:
 		row.Files--
+		resize(tx, 0, -int64(row.Bytes))
 		contents.Put(tx, key, row)
 	case row.Files == 1:
 		contents.Delete(tx, key)
-		resize(tx, row.Bytes, 0)
+		resize(tx, -int64(row.Bytes), -int64(row.Bytes))
 		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
 	}
 	return &pb.UnshelveResponse{}, nil
 }
 
-func resize(tx *entity.Tx, from, to uint64) {
+func resize(tx *entity.Tx, objects, files int64) {
 	size := shelfSizes.Edit(tx)
-	size.Bytes += to - from
+	size.Bytes += uint64(objects)
+	size.FileBytes += uint64(files)
 	shelfSizes.Put(tx, size)
 }
 
 func shelved(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error) {
 	if req.Content == "" {
 		size, _ := shelfSizes.Get(v)
-		return &pb.ShelvedResponse{Bytes: size.GetBytes()}, nil
+		return &pb.ShelvedResponse{Bytes: size.GetFileBytes()}, nil
 	}
 	row, _ := contents.Get(v, pb.ShelvedContentKey{Content: req.Content})
 	return &pb.ShelvedResponse{Object: row.GetObject()}, nil
@@ -102,11 +104,11 @@ func requireShelfRoom(v entity.Viewer, bytes uint64) error {
 
 // checkShelf counts the size again.
 func checkShelf(v *entity.View, report func(sentence string)) {
-	bytes := uint64(0)
+	objects, files := uint64(0), uint64(0)
 	for _, row := range contents.Scan(v, nil) {
-		bytes += row.Bytes
+		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
 	}
-	if size, _ := shelfSizes.Get(v); size.GetBytes() != bytes {
-		report(fmt.Sprintf("the objects of a shelf have %d bytes, but %d are counted", bytes, size.GetBytes()))
+	if size, _ := shelfSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
+		report(fmt.Sprintf("a shelf has %d bytes in objects and %d in files, but %d and %d are counted", objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

@@ -3,6 +3,7 @@ package files
 import (
 	"encoding/hex"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"kith/actors/conversation"
@@ -19,6 +20,8 @@ const (
 	idsPerMilli = 1 << 12
 	// contentBytes is the length of the keyed hash by which equal files are found.
 	contentBytes = 20
+	// A scanner without an answer is asked again after half of the time that the file has waited, within these bounds.
+	leastRescan, mostRescan = 2 * time.Second, 15 * time.Minute
 )
 
 func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
@@ -120,6 +123,11 @@ func judge(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, erro
 	if err != nil || f.State != pb.OwnFile_HELD {
 		return &pb.JudgeFileResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.
 	}
+	if req.Undecided { // A timer for each file, so that none waits behind another.
+		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, leastRescan), mostRescan)
+		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(wait), &pb.RescanFileRequest{Ref: req.Ref})
+		return &pb.JudgeFileResponse{}, nil
+	}
 	f = f.CloneVT()
 	if f.State = pb.OwnFile_READY; req.Refused {
 		discard(tx, id, f)
@@ -127,6 +135,13 @@ func judge(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, erro
 	}
 	put(tx, id, f)
 	return &pb.JudgeFileResponse{}, nil
+}
+
+func rescan(tx *entity.Tx, req *pb.RescanFileRequest) (*pb.RescanFileResponse, error) {
+	if _, f, err := own(tx, req.Ref); err == nil && held(tx, f) {
+		tx.Emit(&pb.FileHeld{Ref: req.Ref})
+	}
+	return &pb.RescanFileResponse{}, nil
 }
 
 // held reports whether a file waits for the scanner. If the operator has removed that, none does.

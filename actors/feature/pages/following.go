@@ -223,8 +223,8 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 	if err := requireOwn(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	if exclude(tx, req.UserId) {
-		conversation.Expel(tx, req.UserId)
+	followed := exclude(tx, req.UserId)
+	if conversation.Expel(tx, req.UserId); followed {
 		door := doors.Edit(tx, doorKey(tx, req.UserId))
 		door.Refused = true
 		putDoor(tx, req.UserId, door)
@@ -247,9 +247,8 @@ func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) 
 	row := shuts.Edit(tx)
 	row.Count++
 	shuts.Put(tx, row)
-	if exclude(tx, req.UserId) {
-		conversation.Expel(tx, req.UserId)
-	}
+	exclude(tx, req.UserId)
+	conversation.Expel(tx, req.UserId)
 	if door := doors.Edit(tx, doorKey(tx, req.UserId)); door.Asked {
 		door.Asked, door.Quiet = req.UserId != tx.Caller().User, true
 		putDoor(tx, req.UserId, door)

@@ -2480,7 +2480,7 @@ export interface OpenableResponse {
 
 /**
  * FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
- * has accepted it.
+ * has accepted it. It comes again whenever the scanner is asked again.
  */
 export interface FileHeld {
   ref?: string;

@@ -1,0 +1,59 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/entity"
+)
+
+func newDepot(t *testing.T, transfers int) *Depot {
+	d, err := New(Deps{Dir: t.TempDir(), MaxTransfers: transfers, Metrics: prometheus.NewRegistry()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(d.Stop)
+	return d
+}
+
+// The cleaner has one queue, so nobody may have more than one file in it.
+func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
+	d := newDepot(t, 100)
+	turn := func(ctx context.Context, user uint64) (func(), error) {
+		s, _, err := d.transfers.begin(entity.Caller{Number: user})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s.turn(ctx)
+	}
+	end, _ := turn(t.Context(), 1)
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range 20 { // A select would choose at random if the turn were free.
+		if _, err := turn(over, 1); !errors.Is(err, context.Canceled) {
+			t.Fatalf("a second file of one person gets %v, want to wait", err)
+		}
+	}
+	if _, err := turn(t.Context(), 2); err != nil {
+		t.Errorf("another person gets %v", err)
+	}
+	end()
+	if _, err := turn(t.Context(), 1); err != nil {
+		t.Errorf("the next file gets %v", err)
+	}
+}
+
+func TestAFewPeopleCannotTakeAllTransfers(t *testing.T) {
+	d := newDepot(t, 64)
+	for user := range uint64(8) {
+		for range 100 {
+			_, _, _ = d.transfers.begin(entity.Caller{Number: user}) // Most are refused.
+		}
+	}
+	if _, _, err := d.transfers.begin(entity.Caller{Number: 9}); err != nil {
+		t.Errorf("somebody else gets %v", err)
+	}
+}
