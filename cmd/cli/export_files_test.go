@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/client"
 )
 
@@ -138,8 +140,8 @@ func TestACopyHasAllFilesOfItsPerson(t *testing.T) {
 	s.do(t, "ann", "Profiles.Change", fmt.Sprintf(`{"first_name":"Ann","avatar":%q}`, s.store(t, "ann", "me.exe", blank(t, 40))), &struct{}{})
 	s.do(t, "ann", "Files.Begin", `{"bytes":100,"name":"half"}`, &struct{}{})
 	all := s.copyOf(t, "ann")
-	want := "_b_______." + strings.Repeat("я", 35) + " a__i_____я.t_t me.png sent.txt sent.txt"
-	if got := namesIn(all, "files/yours/"); got != strings.Replace(want, "_______.", "______.", 1) {
+	want := "_b______." + strings.Repeat("я", 35) + " a__i_____я.t_t me.png sent.txt sent.txt"
+	if got := namesIn(all, "files/yours/"); got != want {
 		t.Errorf("the files are %s, want %s", got, want)
 	}
 	if !slices.Contains(slices.Collect(maps.Values(all)), "never sent") || !strings.Contains(all["files/1.html"], "is not complete") || strings.Contains(all["files/1.html"], "<i>#") {
@@ -249,5 +251,20 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 		if err := (exporter{s.node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
 			t.Errorf("%s: %v after %d of %d bytes, want an error soon after the first megabyte", what, err, to.bytes, size)
 		}
+	}
+}
+
+func TestACopyForASuspendedPersonHasTheFiles(t *testing.T) {
+	s := serve(t, t.TempDir())
+	ab := s.direct(t)
+	s.document(t, "ann", ab, "own")
+	s.document(t, "bob", ab, "other")
+	ann, err := operator{s.node}.person("demo", "ann")
+	must(t, err)
+	_, err = s.callOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
+	must(t, err)
+	s.settled()
+	if all := s.copyOf(t, "ann"); namesIn(all, "files/yours/") != "own" || namesIn(all, "files/received/") != "other" {
+		t.Errorf("the copy has %q", slices.Sorted(maps.Keys(all)))
 	}
 }
