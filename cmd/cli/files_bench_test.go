@@ -21,7 +21,7 @@ import (
 const (
 	benchFileBytes = 64 << 10
 	benchOwners    = 100
-	linksOfAFile   = 50_000 // ext4 allows 65,000.
+	linksOfAFile   = 30_000 // ext4 allows 65,000, and the backup doubles them.
 )
 
 // A stocked is a server with many files.
@@ -104,7 +104,7 @@ func (s *stocked) round(b *testing.B, n int) {
 }
 
 // BenchmarkAMillionFiles compares the CPU time for files of 64 KiB in a server that has a thousand, and in one that
-// has a million, in turns. Then it checks and backs up the million. Filling takes a minute or two; use -benchtime 30x.
+// has a million, in turns. Then it checks and backs up the million. It takes minutes; use -benchtime 30x -timeout 1h.
 func BenchmarkAMillionFiles(b *testing.B) {
 	tuneMemory(os.Getenv, os.DirFS("/"))
 	const million = 1_000_000
