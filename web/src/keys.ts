@@ -38,6 +38,7 @@ function step(by: 1 | -1) {
 /** back goes from what is about a chat to the chat, and from there to its place in the list. */
 function back() {
   const at = route.value;
+  if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return go(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
   addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true });

@@ -4,14 +4,14 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean }
+  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
   const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
-  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details' };
+  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
   try {
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
   } catch { /* A broken address is like an unknown one. */ }
@@ -22,7 +22,7 @@ export const route = signal(read());
 export const readRoute = () => { route.value = read(); };
 addEventListener('hashchange', readRoute);
 
-export const toChat = (conversation: number, further?: number | 'details') => `#/c/${conversation}${further ? `/${further}` : ''}`;
+export const toChat = (conversation: number, further?: number | 'details' | 'files') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };

@@ -53,7 +53,7 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
     <>
       <aside class="seen"><div class="card"><Somebody person={person(peer)} /></div></aside>
       <div class="sheet">
-        <Rows><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{!person(peer).gone && <Ways id={peer} />}</Rows>
+        <Rows><Files dialog={d} /><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{!person(peer).gone && <Ways id={peer} />}</Rows>
         <InCommon user={peer} />
       </div>
     </>
@@ -65,7 +65,7 @@ function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
   return (
     <>
       <aside class="seen"><div class="card"><Somebody person={person(of)} /></div></aside>
-      <div class="sheet"><Rows><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{of === me.value ? <Own /> : <Ways id={of} />}</Rows></div>
+      <div class="sheet"><Rows><Files dialog={d} /><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{of === me.value ? <Own /> : <Ways id={of} />}</Rows></div>
     </>
   );
 }
@@ -81,6 +81,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
       </Portrait></div></aside>
       <div class="sheet">
         <Rows>
+          <Files dialog={d} />
           <Quiet dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
@@ -92,6 +93,11 @@ function Group({ dialog: d }: { dialog: Dialog }) {
     </>
   );
 }
+
+/** Files leads to what was sent here. Nothing of a stranger's is loaded before the person accepts their request. */
+const Files = ({ dialog: d }: { dialog: Dialog }) => d.side === 'ASKED' ? null : (
+  <li><a href={toChat(d.conversation_id!, 'files')}><span class="grow">{t.files}</span><span class="value"><Icon name="next" small /></span></a></li>
+);
 
 const Quiet = ({ dialog: d }: { dialog: Dialog }) => <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />;
 

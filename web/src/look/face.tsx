@@ -6,6 +6,7 @@ import { open } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
+import { Lazy } from './lazy.tsx';
 
 /** hue is the same for the same id everywhere, so that a name has one colour. */
 export function hue(id: string | number): number {
@@ -20,10 +21,12 @@ function initials(name: string): string {
   return (first(words[0]) + (words.length > 1 ? first(words.at(-1)) : '')).toUpperCase() || '#';
 }
 
-/** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so nothing else is loaded. */
+/** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so no other address is loaded. */
 export const isArt = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
 
 interface Shape { id: string | number; name: string; picture?: string; size?: number; square?: boolean; here?: boolean }
+
+const photos = () => import('../files/face.tsx');
 
 /** Face is a picture without words: the name is beside it. */
 export function Face({ id, name, picture, size, square, here }: Shape) {
@@ -31,6 +34,7 @@ export function Face({ id, name, picture, size, square, here }: Shape) {
   return (
     <span class={`face${square ? ' group' : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
       {picture && isArt(picture) && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}
+      {picture?.startsWith('kith-') && <Lazy load={photos} what="FacePhoto" props={{ user: String(id), file: picture }} quiet />}
     </span>
   );
 }

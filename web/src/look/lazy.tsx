@@ -11,9 +11,10 @@ interface Props<M, K extends keyof M> {
   load: () => Promise<M>;
   what: K;
   props?: M[K] extends ComponentType<infer P> ? P : never;
+  quiet?: boolean; // It is a small part of a screen, without room to say that it could not be loaded.
 }
 
-export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({ load, what, props }: Props<M, K>) {
+export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({ load, what, props, quiet }: Props<M, K>) {
   const key = `${what}`;
   const failed = useSignal(false);
   useEffect(() => {
@@ -21,7 +22,7 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
   }, [key]);
   const Screen = loaded.value.get(key) as ComponentType<object> | undefined;
   if (Screen) return <Screen {...(props ?? {})} />;
-  return failed.value ? <div class="nothing bad grow"><Icon name="warn" /><h2>{t.notLoaded}</h2><p class="small soft">{t.notLoadedWhy}</p></div> : null;
+  return failed.value && !quiet ? <div class="nothing bad grow"><Icon name="warn" /><h2>{t.notLoaded}</h2><p class="small soft">{t.notLoadedWhy}</p></div> : null;
 }
 
 const loaded = signal<ReadonlyMap<string, ComponentType>>(new Map());

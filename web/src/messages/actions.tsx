@@ -5,6 +5,7 @@ import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
+import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeMenu, openMenu, type Item } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
@@ -37,13 +38,13 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const conversation = d.conversation_id!;
   const { seq } = message;
   const mine = message.by === me.value;
-  const text = message.body.content?.text?.text;
+  const text = message.body.content?.text?.text ?? captionOf(message.body.content);
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
   const items: (Item | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
-    !kept && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    !kept && !message.body.content?.image?.once && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
     closable(d, message) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id: conversation, seq }) },

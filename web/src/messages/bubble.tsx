@@ -3,9 +3,11 @@
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
-import { again, discard, pending, type Sending } from '../store/outbox.ts';
+import { again, discard, pending, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
+import { captionOf, refOf } from '../files/content.ts';
+import { Carried, frameOf } from '../files/frame.tsx';
 import { Views } from '../groups/views.tsx';
 import { hue, isArt } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -33,15 +35,18 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   if (body.revoked || !body.content) {
     return <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>{body.revoked ? t.deleted : t.cannotSee}</div>;
   }
-  const picture = d.side === 'ASKED' ? undefined : pictureOf(body); // Nothing that a stranger sends is loaded before the person accepts it.
+  const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
+  const picture = trusted ? pictureOf(body) : undefined;
+  const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
   return (
-    <div class={`bubble${picture ? ' photo' : ''}`} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
+    <div class={`bubble ${picture ? 'photo' : frame?.kind ?? ''}`} style={frame?.style} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
       {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}><span class="cut">{by}</span><Mark of={person(message.by)} /></button>}
       {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
       {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
-      {isPoll(body) ? <Poll dialog={d} message={message} /> : <Content message={body} picture={picture} />}
+      {isPoll(body) ? <Poll dialog={d} message={message} />
+        : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
       <span class="at" title={moment(message.at)}>
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
         <time dateTime={new Date(message.at).toISOString()}>{body.edited_at ? `${t.edited} ` : ''}{clock(message.at)}</time>
@@ -56,7 +61,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
 /** opens are the ways to the menu of a message, besides its button. */
 const opens = (menu: (e: Event) => void) => ({ onContextMenu: menu, onKeyDown(e: KeyboardEvent) { if (e.key === 'Enter' && e.target === e.currentTarget) menu(e); } });
 
-/** pictureOf returns the address of a picture that comes with the page. There are no others yet. */
+/** pictureOf returns the address of a picture that comes with the page. */
 function pictureOf(message: Message['body']): string | undefined {
   const ref = message.content?.image?.media?.ref;
   return isArt(ref) ? ref : undefined;
@@ -93,16 +98,21 @@ const excerpt = (text: string, from: number, length: number) => `${from ? '…' 
 /** Unsent is a message that the server does not have yet, or does not want. */
 export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
   const { content, reply } = sending.request;
-  const { refused, held } = sending;
+  const { refused, held, parts } = sending;
+  const frame = parts && frameOf(content!);
+  const text = content?.text?.text ?? captionOf(content);
+  const files = () => import('../files/send.ts');
   const choose = (e: Event) => openMenu(e, t.messageMenu, [
     Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
-    { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(content?.text?.text ?? '') },
-    Boolean(refused || held) && { icon: 'bin', name: t.discard, bad: true, act: () => discard(sending.id) },
+    Boolean(refused) && frame?.kind === 'media' && { icon: 'file', name: t.asDocument, act: async () => (await files()).asDocuments(sending) },
+    Boolean(text) && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
+    Boolean(refused || held || uploading(sending)) && { icon: 'bin', name: t.discard, bad: true, act: async () => (parts ? (await files()).cancel(sending.id) : discard(sending.id)) },
   ]);
   return (
-    <div class="bubble" tabIndex={-1} data-item {...opens(choose)}>
+    <div class={`bubble ${frame?.kind ?? ''}`} style={frame?.style} tabIndex={-1} data-item {...opens(choose)}>
       {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
-      {content && isPoll({ content }) ? <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} /> : <Content message={{ content }} picture={pictureOf({ content })} />}
+      {frame ? <Carried content={content!} conversation={sending.request.conversation_id!} sending={sending} />
+        : content && isPoll({ content }) ? <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} /> : <Content message={{ content }} picture={pictureOf({ content })} />}
       {refused && <span class="from refused">{refused}</span>}
       <span class="at">
         {refused ? <button class="again" tabIndex={-1} onClick={choose}><Icon name="warn" small />{t.notSent}</button> : <><Icon name="clock" small /><span class="sr">{t.sending}</span></>}

@@ -6,6 +6,7 @@ import type { Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { authorOf } from '../dialogs/list.tsx';
+import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
@@ -33,7 +34,7 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
       <button class="icon" aria-label={t.cancel} onClick={stopChoosing}><Icon name="x" /></button>
       <b class="grow text cut" role="status">{t.chosen(messages.length)}</b>
       {!d.info?.protected && <><button class="icon" aria-label={t.copy} title={t.copy} disabled={none} onClick={copy}><Icon name="copy" /></button>
-      <button class="icon" aria-label={t.forward} title={t.forward} disabled={none} onClick={() => void openForward(conversation, seqs)}><Icon name="forward" /></button></>}
+      <button class="icon" aria-label={t.forward} title={t.forward} disabled={none || messages.some((m) => m.body.content?.image?.once)} onClick={() => void openForward(conversation, seqs)}><Icon name="forward" /></button></>}
       <button class="icon" aria-label={t.delete} title={t.delete} disabled={none} aria-haspopup="menu" onClick={(e) => deleteMenu(e, d, messages)}><Icon name="bin" /></button>
     </div>
   );
@@ -41,7 +42,7 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
 
 /** wordsOf is the text of messages; of several, with who says it. */
 export function wordsOf(d: Dialog, messages: readonly Message[]): string {
-  const text = (m: Message) => m.body.content?.text?.text ?? '';
+  const text = (m: Message) => m.body.content?.text?.text ?? captionOf(m.body.content);
   if (messages.length === 1) return text(messages[0]!);
   return messages.filter(text).map((m) => `${authorOf(d, m)}: ${text(m)}`).join('\n');
 }

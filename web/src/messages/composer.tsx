@@ -1,6 +1,6 @@
 // Where the person writes. What was begun stays: here, and as a draft on their other devices.
 
-import { batch } from '@preact/signals';
+import { batch, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/link.ts';
@@ -9,7 +9,10 @@ import { each } from '../store/each.ts';
 import { find, isMessage, lastSeq, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
+import { captionOf, takesCaption, withCaption } from '../files/content.ts';
+import { useOffered } from '../files/offer.ts';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { t } from '../text/index.ts';
 import { addMenu } from './add.ts';
 import { begin, draftIn, keepDraft, longest } from './drafts.ts';
@@ -51,12 +54,12 @@ export function answer(conversation: number, message: Message) {
 }
 
 /** editable says whether the person can change what a message says. */
-export const editable = ({ by, body }: Message) => by === me.value && Boolean(body.content?.text) && !body.forwarded && !isPoll(body);
+export const editable = ({ by, body }: Message) => by === me.value && (Boolean(body.content?.text) || takesCaption(body.content)) && !body.forwarded && !isPoll(body);
 
 /** edit puts what a message says back under the person's hands. */
 export function edit(conversation: number, message: Message) {
   const text = message.body.content?.text;
-  editing(conversation).value = { edits: message, text: text?.text ?? '', marks: text?.entities };
+  editing(conversation).value = { edits: message, text: text?.text ?? captionOf(message.body.content), marks: text?.entities };
   focus();
 }
 
@@ -68,6 +71,8 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
   const field = useRef<HTMLTextAreaElement>(null);
   const told = useRef(0);
   const caret = useRef<number>(undefined);
+  const recording = useSignal(false);
+  const dragged = useOffered(d);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   useLayoutEffect(() => {
@@ -98,8 +103,9 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
     if (edits) editing(conversation).value = undefined;
     else begin(conversation, { reply_seq: undefined });
   };
+  const ready = Boolean(text.trim()) || takesCaption(edits?.body.content); // A caption can be taken away.
   const submit = (at?: number) => {
-    if (!text.trim()) return;
+    if (!ready) return;
     told.current = 0;
     batch(() => send(conversation, { ...trimmed(written), answers, edits }, at));
   };
@@ -123,15 +129,23 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
         </div>
       )}
       {mentions.list}
-      <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}><Icon name="plus" /></button>
+      <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}><Icon name="attach" /></button>
       <textarea class="text" id="write" ref={field} rows={1} dir="auto" placeholder={t.message} aria-label={t.message} aria-activedescendant={mentions.active} value={text}
         onInput={(e) => { write(e.currentTarget); mentions.moved(e.currentTarget); }} onSelect={(e) => mentions.moved(e.currentTarget)} onKeyDown={keys} />
       <button type="button" class="icon" aria-label={t.emoji} aria-haspopup="dialog" onClick={(e) => void pickEmoji(e, insert, field.current!)}><Icon name="smile" /></button>
-      <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}
-        onContextMenu={(e) => { if (!edits) laterMenu(e, submit); }}><Icon name={edits ? 'check' : 'send'} /></button>
+      {text || edits || !records
+        ? <button key="send" class="icon send" aria-label={edits ? t.save : t.send} disabled={!ready}
+          onContextMenu={(e) => { if (!edits) laterMenu(e, submit); }}><Icon name={edits ? 'check' : 'send'} /></button>
+        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={() => { recording.value = true; }}><Icon name="mic" /></button>}
+      {recording.value && <Lazy load={recorder} what="Recorder" props={{ conversation, end: () => { recording.value = false; } }} quiet />}
+      {dragged && <p class="drop"><Icon name="attach" />{t.dropHere}</p>}
     </form>
   );
 }
+
+/** Browsers have a microphone only for pages with TLS and on loopback. */
+const records = Boolean(navigator.mediaDevices && globalThis.MediaRecorder);
+const recorder = () => import('../files/recorder.tsx');
 
 /** comesByKey says whether the person has opened the chat by a key: then they go on by writing, wherever the focus was. */
 function comesByKey(): boolean {
@@ -153,11 +167,12 @@ function grow(field: HTMLTextAreaElement) {
 function send(conversation: number, written: Begun, at?: number) {
   const { text, marks, answers, edits } = written;
   const says = (w: Written): Content => ({ text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) } });
-  const content = says({ text, marks });
+  const old = edits?.body.content;
+  const content = old && takesCaption(old) ? withCaption(old, text) : says({ text, marks });
   const reply = answers && { seq: answers.seq };
   if (edits) {
     const back = () => { editing(conversation).value ??= written; };
-    if (edits.body.content?.text?.text !== text) post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
+    if ((old?.text?.text ?? captionOf(old)) !== text) post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
     editing(conversation).value = undefined;
     return;
   }
@@ -165,7 +180,7 @@ function send(conversation: number, written: Begun, at?: number) {
     void sendLater(conversation, { content, reply, at }).catch(() => { if (!draftIn(conversation).text) begin(conversation, { ...content.text, reply_seq: reply?.seq }); });
   } else {
     for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
-      void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, lastSeq(log(conversation).value) ?? 0);
+      void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, { since: lastSeq(log(conversation).value) ?? 0 });
     }
   }
   begin(conversation, { text: '', entities: [], reply_seq: undefined });

@@ -1,6 +1,7 @@
 // What a message says in one line: in lists, quotes and where it is pinned.
 
 import type { MessageSent } from '../api/types.gen.ts';
+import { captionOf } from '../files/content.ts';
 import { t } from '../text/index.ts';
 
 export function gist(message: MessageSent | undefined): string {
@@ -9,10 +10,9 @@ export function gist(message: MessageSent | undefined): string {
   const c = message.content;
   if (!c) return t.cannotSee;
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
-  if (c.image) return c.image.caption || t.photo;
-  if (c.video) return c.video.caption || t.video;
+  const kind = c.image ? (c.image.once ? t.photoOnce : t.photo) : c.video ? t.video : c.album ? t.album : c.file && (c.file.name || t.file);
+  if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;
   if (c.voice) return t.voice;
-  if (c.file) return c.file.name || t.file;
   if (c.sticker) return `${c.sticker.emoji ?? ''} ${t.sticker}`.trim();
   if (c.link) return c.link.title || c.link.url || t.link;
   if (c.location) return c.location.name || t.location;

@@ -4,12 +4,14 @@
 import { signal, useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { open } from '../api/link.ts';
+import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { after, type Log, type Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { log, me } from '../store/state.ts';
 import { hear, visit } from '../store/sync.ts';
+import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
 import { Icon } from '../look/icons.tsx';
 import { number, t } from '../text/index.ts';
@@ -76,7 +78,8 @@ function walk(event: KeyboardEvent) {
 
 /** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
 function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
-  const said = (s: Sending<'Messages.Send'>) => messagesOf(log).some((m) => m.by === me.value && m.seq > (s.since ?? Infinity) && m.body.content?.text?.text === s.request.content?.text?.text);
+  const what = (content?: Content) => content?.text?.text ?? refOf(content);
+  const said = (s: Sending<'Messages.Send'>) => messagesOf(log).some((m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content));
   return saidIn(conversation).filter((s) => s.refused || !said(s));
 }
 

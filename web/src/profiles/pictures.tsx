@@ -1,6 +1,8 @@
-// Pictures to choose from: drawings that come with Kith.
+// Pictures to choose from: a photo of the person's own, or one of the drawings that come with Kith.
 
+import { askFor } from '../files/offer.ts';
 import { Face } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
 import { closeSheet, Sheet } from '../look/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
@@ -17,8 +19,10 @@ export function Pictures() {
     closeSheet();
     void say({ avatar }).catch(() => {}); // The refusal is on the screen.
   };
+  const upload = () => askFor('image/*', false, async ([photo]) => (await import('../files/avatar.tsx')).cropAvatar(photo!));
   return (
     <Sheet title={t.choosePicture}>
+      <p class="pad"><button class="button" onClick={upload}><Icon name="photo" small />{t.uploadPhoto}</button></p>
       <div class="pictures scroll">
         <button aria-pressed={!now.avatar} aria-label={t.noPicture} onClick={() => choose('')}><Face id={me.value} name={nameOf(now)} size={64} /></button>
         {drawings.map((d, i) => (

@@ -7,7 +7,7 @@ import { PersonFace } from '../look/face.tsx';
 import { Rows } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { OwnPage } from '../people/followers.tsx';
-import { post, refusal } from '../store/outbox.ts';
+import { outbox, post, refusal } from '../store/outbox.ts';
 import { learn, me, person } from '../store/state.ts';
 import { profiles } from '../store/sync.ts';
 import { t } from '../text/all.ts';
@@ -47,6 +47,7 @@ export function Profile() {
       <div class="picture">
         <PersonFace id={me.value} size={88} />
         <button class="button" onClick={() => openSheet(Pictures)}>{t.changePicture}</button>
+        <span class="small soft" role="status">{outbox.value.some((s) => s.method === 'Profiles.Change' && s.parts) && t.uploadingPhoto}</span>
       </div>
       <Rows>
         <Field says={t.firstName} value={p.first_name} save={(first_name) => say({ first_name })} complete="given-name" />

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { leave } from '../api/door.ts';
 import { hangUp } from '../api/link.ts';
 import { forget } from '../api/session.ts';
+import { Lazy } from '../look/lazy.tsx';
 import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { erase } from '../store/keep.ts';
@@ -44,5 +45,6 @@ export const Kept = () => (
         <button class="button little bad" onClick={forgetAll}>{t.forget}</button>
       </li>
     </Rows>
+    <Lazy load={() => import('../files/own.tsx')} what="OwnFiles" />
   </>
 );

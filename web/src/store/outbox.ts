@@ -15,7 +15,23 @@ export interface Sending<M extends Method = Method> {
   since?: number; // The last message that was there before, if it is one itself.
   held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
   refused?: string; // The server's sentence. It waits for the person to decide.
+  parts?: Part[]; // The files that it needs. Until they are uploaded, what is done later goes first.
+  batch?: string; // What has the same one is uploaded in its order.
 }
+
+/** A Part is a file on its way. Its bytes are kept beside the outbox, so that they are written only once. */
+export interface Part {
+  as: string; // What the request calls it: at first a name that is made up, at last its ref.
+  name: string;
+  mime: string;
+  bytes: number;
+  original?: boolean;
+  ref?: string; // Its upload has begun,
+  done?: boolean; // and has ended.
+  round?: number; // How often it had to begin anew.
+}
+
+export const uploading = (s: Sending) => Boolean(s.parts?.some((p) => !p.done));
 
 /** outbox is in the order in which things were done. */
 export const outbox = signal<readonly Sending[]>([]);
@@ -36,8 +52,9 @@ export async function restore(settle: typeof settled) {
 }
 
 /** post does something as soon as possible, and is done when the server has acknowledged it. */
-export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, since?: number): Promise<Reply<M>> {
-  const sending = { id: random(), method, request, at: Date.now(), since, held: !open.value } as unknown as Sending;
+export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, more?: Partial<Pick<Sending, 'id' | 'since' | 'parts' | 'batch'>>): Promise<Reply<M>> {
+  const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
+  const sending = { id: random(), method, request, at, held: !open.value, ...more } as unknown as Sending;
   outbox.value = [...outbox.value, sending];
   void save(`outbox:${sending.id}`, sending);
   flush();
@@ -51,9 +68,9 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
 /** refusal is the server's sentence about what it has refused last. */
 export const refusal = signal('');
 
-/** again sends what was refused once more. */
+/** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
-  outbox.value = outbox.value.map((s) => (s.id === id ? { ...s, refused: undefined } : s));
+  for (const s of outbox.value) if (s.id === id) replace({ ...s, refused: undefined, parts: s.parts?.map((p) => ({ ...p, done: false })) });
   flush();
 }
 
@@ -67,6 +84,7 @@ const discarded = new BroadcastChannel('kith-discarded');
 discarded.onmessage = (event) => drop(event.data);
 
 function drop(id: string) {
+  if (outbox.value.some((s) => s.id === id && s.parts)) void save(`blobs:${id}`, undefined);
   outbox.value = outbox.value.filter((s) => s.id !== id);
   void save(`outbox:${id}`, undefined);
 }
@@ -75,7 +93,9 @@ function drop(id: string) {
 const lanes = new Set<unknown>();
 
 /** flush sends everything that waits, as long as the connection stands. */
-function flush() {
+export function flush() {
+  // Without a connection this may fail to load. The next connection flushes again.
+  if (outbox.value.some(uploading)) import('../files/upload.ts').then((m) => m.uploadAll(), () => {});
   for (const lane of new Set(outbox.value.map((s) => s.request.conversation_id))) void drive(lane);
 }
 
@@ -83,7 +103,7 @@ async function drive(lane: unknown) {
   if (lanes.has(lane)) return;
   lanes.add(lane);
   for (let wait = 500; open.value; ) {
-    let next = outbox.value.find((s) => s.request.conversation_id === lane && !s.refused);
+    let next = outbox.value.find((s) => s.request.conversation_id === lane && !s.refused && !uploading(s));
     if (!next) break;
     if (next.held) replace((next = { ...next, held: false }));
     try {
@@ -104,25 +124,27 @@ function finish(sent: Sending, reply: unknown) {
   answered.delete(sent.id);
   batch(() => {
     settled(sent, reply);
-    drop(sent.id);
+    (sent.parts ? discard : drop)(sent.id); // Other tabs may be waiting for their turn to upload it.
   });
 }
 
 /** refuse keeps a message, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
-function refuse(sent: Sending, refused: Refused) {
+export function refuse(sent: Sending, refused: Refused) {
   if (sent.method === 'Messages.Send') {
     const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
-    if (reply && refused.code === 'not_found') return replace({ ...sent, request });
+    if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });
     replace({ ...sent, refused: refused.message });
   } else {
     drop(sent.id);
-    refusal.value = refused.message;
+    if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.
   }
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
 }
 
-function replace(next: Sending) {
+/** replace notes how far something has come, unless it was given up meanwhile. */
+export function replace(next: Sending) {
+  if (!outbox.value.some((s) => s.id === next.id)) return;
   outbox.value = outbox.value.map((s) => (s.id === next.id ? next : s));
   void save(`outbox:${next.id}`, next);
 }

@@ -117,8 +117,13 @@ export const en = {
   reactWith: (emoji: string) => `React with ${emoji}`,
   others: plural('en', { one: '# other', other: '# others' }),
 
-  // Polls
+  // Files and polls
   add: 'Add',
+  photoOrVideo: 'Photo or video',
+  record: 'Record your voice',
+  dropHere: 'Drop files here to send them',
+  asDocument: 'Send as a document',
+  files: 'Files',
   poll: 'Poll',
   anonymousPoll: 'Anonymous poll',
   quiz: 'Quiz',
@@ -160,6 +165,8 @@ export const en = {
 
   // What a message is
   photo: 'Photo',
+  photoOnce: 'Photo that opens once',
+  album: 'Album',
   video: 'Video',
   voice: 'Voice message',
   file: 'File',

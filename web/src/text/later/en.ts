@@ -50,6 +50,8 @@ export const en = {
   status: 'Status',
   statusSays: 'Shown to those who may see whether you are online',
   changePicture: 'Change picture',
+  uploadPhoto: 'Upload a photo',
+  uploadingPhoto: 'Uploading your photo…',
   choosePicture: 'Choose a picture',
   noPicture: 'Initials, no picture',
   pictureNumber: (n: number) => `Picture ${n}`,

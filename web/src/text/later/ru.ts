@@ -44,6 +44,8 @@ export const ru: Later = {
   status: 'Статус',
   statusSays: 'Виден тем, кто может видеть, в сети ли вы',
   changePicture: 'Сменить фото',
+  uploadPhoto: 'Загрузить фото',
+  uploadingPhoto: 'Фото загружается…',
   choosePicture: 'Выберите фото',
   noPicture: 'Инициалы без фото',
   pictureNumber: (n) => `Фото ${n}`,

@@ -42,6 +42,8 @@ export const zh: Later = {
   status: '状态',
   statusSays: '能看到你是否在线的人可见',
   changePicture: '更换头像',
+  uploadPhoto: '上传照片',
+  uploadingPhoto: '正在上传照片…',
   choosePicture: '选择头像',
   noPicture: '不用头像，显示首字',
   pictureNumber: (n) => `头像 ${n}`,

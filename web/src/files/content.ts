@@ -1,0 +1,49 @@
+// What a message with files says, and how much room it takes. This is part of the first load.
+
+import type { AlbumItem, Content } from '../api/types.gen.ts';
+
+/** itemsOf returns the pictures and films that everybody in the conversation sees. */
+export const itemsOf = (c: Content = {}): AlbumItem[] => c.album?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
+
+/** refOf returns the ref of the first file. */
+export const refOf = (c: Content = {}): string | undefined => (c.album ? refOf(c.album.items?.[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref);
+
+const captioned = ['image', 'video', 'album', 'file'] as const;
+
+export const captionOf = (c: Content = {}) => (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? '';
+
+/** takesCaption says whether a message that was sent can get another caption. */
+export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;
+
+export function withCaption(c: Content, caption: string): Content {
+  const kind = captioned.find((k) => c[k]);
+  return kind ? { [kind]: { ...c[kind], caption } } : c;
+}
+
+/** Pictures take at most this room, in px. The least width leaves room for the time, or for a caption. */
+const room = { width: 420, height: 380, least: 140, withWords: 260 };
+
+/** rowsOf says how many items stand in each row, by their number. */
+const rowsOf = [[], [1], [2], [1, 2], [2, 2], [2, 3], [3, 3], [2, 2, 3], [2, 3, 3], [3, 3, 3], [3, 3, 4]];
+
+const within = (least: number, n: number, most: number) => Math.max(least, Math.min(n, most));
+
+/** A Layout has rows of equal width. Each ratio is a width divided by a height. */
+export interface Layout { width: number; ratio: number; rows: { ratio: number; cells: { index: number; ratio: number }[] }[] }
+
+/** layout crops what is very long or very high. Senders choose the sizes of films, so nothing about them is trusted. */
+export function layout(items: AlbumItem[], words: boolean): Layout {
+  const sizes = items.map((item) => item.image ?? item.video ?? {});
+  const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
+  let next = 0;
+  const rows = (rowsOf[items.length] ?? rowsOf.at(-1)!).map((n) => {
+    const cells = sizes.slice(next, next + n).map(({ width, height }, i) => ({ index: next + i, ratio: width && height ? within(least, width / height, most) : 1.5 }));
+    next += n;
+    return { cells, ratio: Math.max(items.length > 1 ? 1.5 : 0, cells.reduce((sum, c) => sum + c.ratio, 0)) };
+  });
+  const ratio = 1 / rows.reduce((sum, row) => sum + 1 / row.ratio, 0);
+  if (items.length > 1) return { width: room.width, ratio, rows };
+  const wanted = Math.min(room.height * ratio, items[0]?.image?.width || room.width);
+  const width = Math.round(within(words ? room.withWords : room.least, wanted, room.width));
+  return { width, ratio: Math.max(ratio, width / room.height), rows };
+}

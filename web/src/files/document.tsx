@@ -1,0 +1,68 @@
+// Files that take one line: documents, and pictures that open once.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
+import { call, open, type Refused } from '../api/link.ts';
+import { random } from '../api/session.ts';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { refusal, uploading, type Sending } from '../store/outbox.ts';
+import { me } from '../store/state.ts';
+import { bytes, t } from '../text/index.ts';
+import { download, isFinal, pause, troubleOf, type Trouble } from './fetch.ts';
+import type { Carrier } from './frame.tsx';
+import { howFar, Ring, troubleIcons } from './parts.tsx';
+import { say } from './words.ts';
+
+interface Lined { icon: IconName; name: string; says: string; label?: string; sending?: Sending; stop?: boolean; act?: () => void }
+
+/** Name cuts a long name in its middle: the end says what kind of file it is. Marks that could turn that end around are left out. */
+export function Name({ name }: { name: string }) {
+  const [, start, end] = /^(.*?)(\.\w{1,8})?$/s.exec(name.replace(/\p{Bidi_Control}/gu, ''))!;
+  return <b class="name" dir="ltr" title={`${start}${end ?? ''}`}><bdi class="cut">{start}</bdi>{end}</b>;
+}
+
+export function Line({ icon, name, says, label, sending, stop, act }: Lined) {
+  const going = sending && uploading(sending) && !sending.refused ? sending : undefined;
+  const inner = <>{going ? <Ring sending={going} /> : <i class="sign"><Icon name={icon} /></i>}<Name name={name} /><span class="says cut num">{going ? howFar(going).says : says}</span></>;
+  return act ? <button class="line" tabIndex={stop ? 0 : -1} aria-label={label} onClick={act}>{inner}</button> : <div class="line">{inner}</div>;
+}
+
+export function Document({ content: { file }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
+  const trouble = useSignal<Trouble | undefined>(undefined);
+  const tries = useSignal(0);
+  const save = () => download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }).then(() => undefined, troubleOf).then((why) => {
+    trouble.value = why;
+    tries.value++;
+  });
+  useEffect(() => {
+    if (trouble.value !== 'checking') return;
+    const timer = setTimeout(save, pause(tries.value));
+    return () => clearTimeout(timer);
+  }, [tries.value]);
+  const name = file?.name || t.file;
+  const says = trouble.value ? say.troubles[trouble.value] : bytes(file?.media?.bytes ?? 0);
+  return <Line icon={trouble.value ? troubleIcons[trouble.value] : 'file'} name={name} says={says} label={`${say.download}: ${name}, ${says}`} sending={sending} stop={stop} act={message && !isFinal(trouble.value) ? save : undefined} />;
+}
+
+/** Once looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
+export function Once({ conversation: conversation_id, message, sending }: Carrier) {
+  const seq = message?.by === me.value ? undefined : message?.seq;
+  const may = useSignal(true);
+  const asked = useSignal(false);
+  const request_id = useMemo(random, []); // A reply that was lost must not cost the only look.
+  useEffect(() => {
+    if (seq && open.value) call('Files.Openable', { conversation_id, seq }).then((r) => { may.value = Boolean(r.yes) || asked.value; }, () => {});
+  }, [seq, open.value]);
+  const look = async () => {
+    try {
+      const { viewOnce } = await import('./viewer.tsx');
+      asked.value = true;
+      await call('Files.Open', { conversation_id, seq, request_id });
+      viewOnce(conversation_id, message!);
+    } catch (no) {
+      if (!isFinal(troubleOf(no))) { refusal.value = (no as Refused).passing === false ? (no as Refused).message : say.troubles.failed; return; }
+    }
+    may.value = asked.value = false;
+  };
+  return <Line icon="once" name={t.photo} says={may.value ? say.once : say.opened} label={say.openOnce} sending={sending} act={seq && may.value ? look : undefined} />;
+}

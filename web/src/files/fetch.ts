@@ -1,0 +1,82 @@
+// How files come from the server: with the token, or by a link for players and downloads.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
+import { knock, renew, renews } from '../api/door.ts';
+import { open, Refused } from '../api/link.ts';
+import { session } from '../api/session.ts';
+import type { FilePlace } from '../api/types.gen.ts';
+import { hear } from '../store/sync.ts';
+import { find, forget, keep, type Entry, type Size } from './cache.ts';
+
+/** A Trouble is why a file is not there. */
+export type Trouble = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable';
+
+const troubles: Record<string, Trouble> = { conflict: 'checking', expired: 'deleted', not_found: 'deleted', denied: 'refused' };
+export const troubleOf = (error: unknown): Trouble => troubles[(error as Refused).code] ?? 'failed';
+
+/** isFinal says that asking again does not help. */
+export const isFinal = (trouble?: Trouble) => trouble === 'deleted' || trouble === 'refused';
+
+/** pause is how long to wait after so many failures, in ms. */
+export const pause = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
+
+/** whenGone tells of files that the person may not see any more, until the returned function is called. */
+export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) => hear((event) => {
+  const among = (conversation: number | undefined, is: (seq: number) => unknown) => tell((p) => Boolean(p.seq && p.conversation_id === conversation && is(p.seq)));
+  if (event.type === 'MessageRevoked') among(event.conversation, (seq) => seq === event.body.seq);
+  if (event.type === 'MessagesExpired') among(event.conversation, (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
+  if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => event.body.seqs?.includes(seq));
+  if (event.type === 'DialogLeft') among(event.body.conversation_id, () => true);
+});
+whenGone(forget);
+
+/** fetchFile throws a Refused if the server says no. The browser's own cache stays out of it: signing out could not empty that. */
+export async function fetchFile({ ref, ...place }: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
+  const query = new URLSearchParams(Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
+  const get = (token?: string) => fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, { headers: { Authorization: `Bearer ${token}` }, cache: 'no-store', signal });
+  let answer = await get(session()?.token);
+  if (answer.status === 401 && renews()) answer = await get(await freshToken());
+  if (!answer.ok) throw new Refused((await answer.json() as { code: string }).code, '');
+  return answer.blob();
+}
+
+let renewing: Promise<string> | undefined;
+
+/** freshToken renews the token once for all transfers that have found it expired. */
+export const freshToken = () => (renewing ??= renew().finally(() => { renewing = undefined; }));
+
+/** linkTo returns an address that needs no token. */
+export const linkTo = async (file: FilePlace) => (await knock('Files.Link', { file })).path!;
+
+/** download has the browser save a file, however large. */
+export async function download(file: FilePlace) {
+  Object.assign(document.createElement('a'), { href: `${await linkTo(file)}&download`, download: '' }).click();
+}
+
+/** useFile fetches a file while a size is given. It tries again by itself as long as that can help. */
+export function useFile(place: FilePlace | undefined, size: Size | undefined) {
+  const key = JSON.stringify(place);
+  const got = useSignal<{ key: string; entry?: Entry; trouble?: Trouble } | undefined>(undefined);
+  const tries = useSignal(0);
+  const first = useMemo(() => place && find(place, 'small'), [key]); // Any size is better than none.
+  const { entry = first, trouble } = got.value?.key === key ? got.value ?? {} : {};
+  useEffect(() => {
+    if (!place?.ref || size === undefined || isFinal(trouble)) return;
+    const stop = new AbortController();
+    let timer = 0;
+    const there = find(place, size);
+    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob))).then((entry) => { got.value = { key, entry }; }, (error) => {
+      if (stop.signal.aborted) return;
+      got.value = { key, entry, trouble: troubleOf(error) };
+      if (open.value) timer = self.setTimeout(() => tries.value++, pause(tries.value + 1));
+    });
+    return () => { stop.abort(); clearTimeout(timer); };
+  }, [key, size, tries.value, trouble === 'failed' && open.value]);
+  useEffect(() => {
+    if (!entry) return;
+    entry.users++;
+    return () => { entry.users--; };
+  }, [entry]);
+  return { url: isFinal(trouble) ? undefined : entry?.url, sharp: entry !== first, trouble, again: () => { tries.value++; } };
+}

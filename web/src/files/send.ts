@@ -1,0 +1,103 @@
+// Puts files into the outbox, and takes them out again.
+
+import { signal } from '@preact/signals';
+import type { Method, Request } from '../api/link.ts';
+import { random } from '../api/session.ts';
+import type { AlbumItem, Content } from '../api/types.gen.ts';
+import { begin, draftIn, keepDraft } from '../messages/drafts.ts';
+import { load, save } from '../store/keep.ts';
+import { lastSeq } from '../store/log.ts';
+import { discard, outbox, post, type Part, type Sending } from '../store/outbox.ts';
+import { log } from '../store/state.ts';
+import { captionOf, itemsOf, withCaption } from './content.ts';
+import { inAlbums, type Offered } from './offered.ts';
+
+/** progress says how many bytes of something in the outbox have left, by its id. Other tabs hear it, too. */
+export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
+const tabs = new BroadcastChannel('kith-progress');
+const note = ([id, now]: [string, (typeof progress.value)[string]]) => {
+  progress.value = Object.fromEntries(Object.entries({ ...progress.value, [id]: now && { ...now, bytes: now.bytes ?? progress.value[id]?.bytes } }).filter(([, p]) => p));
+};
+tabs.onmessage = (event) => note(event.data);
+export const report = (...news: Parameters<typeof note>[0]) => { note(news); tabs.postMessage(news); };
+
+/** here are the bytes of what was sent from this page, for a browser that has no room to store them. */
+const here = new Map<string, Blob[]>();
+outbox.subscribe((all) => { for (const id of here.keys()) if (!all.some((s) => s.id === id)) here.delete(id); });
+
+/** blobsOf returns the bytes of each part of something in the outbox. */
+export const blobsOf = async (id: string) => here.get(id) ?? (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
+
+/** An Add notes a file that a request needs, and returns what the request calls it. */
+type Add = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
+
+/** postWith is post for a request with files. */
+export function postWith<M extends Method>(method: M, make: (add: Add) => Omit<Request<M>, 'request_id'>, more?: Pick<Sending, 'since' | 'batch'>) {
+  const [id, parts, blobs] = [random(), [] as Part[], [] as Blob[]];
+  const request = make((blob, name, original) => {
+    const ref = `new-${random()}`;
+    parts.push({ as: ref, name, mime: original ? '' : blob.type.split(';')[0]!, bytes: blob.size, original });
+    blobs.push(blob);
+    return { ref, bytes: blob.size };
+  });
+  void save(`blobs:${id}`, blobs);
+  void post(method, request, { ...more, id, parts });
+  here.set(id, blobs);
+}
+
+type Reply = Request<'Messages.Send'>['reply'];
+
+function send(conversation_id: number, contents: ((add: Add) => Content)[], caption: string, reply: Reply) {
+  const more = { since: lastSeq(log(conversation_id).value) ?? 0, batch: random() };
+  for (const [i, content] of contents.entries()) {
+    postWith('Messages.Send', (add) => ({ conversation_id, content: i || !caption ? content(add) : withCaption(content(add), caption), ...(!i && reply && { reply }) }), more);
+  }
+}
+
+/** takeReply returns the message that the person was about to answer. What is sent now is the answer. */
+function takeReply(conversation: number): Reply {
+  const seq = draftIn(conversation).reply_seq;
+  begin(conversation, { reply_seq: undefined });
+  keepDraft(conversation);
+  return seq ? { seq } : undefined;
+}
+
+const asDocument = (blob: Blob, name: string) => (add: Add): Content => ({ file: { media: add(blob, name, true), name } });
+
+function asItem({ file, kind, width, height, duration_ms, poster }: Offered, add: Add): AlbumItem {
+  if (kind === 'picture') return { image: { media: add(file, file.name), width, height } };
+  return { video: { poster: poster && { media: add(poster, 'poster.jpg') }, media: add(file, file.name), width, height, duration_ms } };
+}
+
+/** sendFiles sends pictures and films in albums, then the documents. The first message has the caption. */
+export function sendFiles(conversation: number, files: readonly Offered[], how: { caption: string; documents: boolean; once: boolean }) {
+  const shown = files.filter((f) => f.kind !== 'document' && !how.documents);
+  const albums = inAlbums(shown).map((some) => (add: Add): Content => {
+    const items = some.map((f) => asItem(f, add));
+    return items.length > 1 ? { album: { items } } : how.once ? { image: { ...items[0]!.image, once: true } } : items[0]!;
+  });
+  send(conversation, [...albums, ...files.filter((f) => !shown.includes(f)).map((f) => asDocument(f.file, f.file.name))], how.caption, takeReply(conversation));
+}
+
+export function sendVoice(conversation: number, sound: Blob, duration_ms: number, waveform: string) {
+  const name = `voice.${/mp4/.test(sound.type) ? 'm4a' : /ogg/.test(sound.type) ? 'ogg' : 'webm'}`;
+  send(conversation, [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })], '', takeReply(conversation));
+}
+
+/** asDocuments sends pictures and films that the server has refused as they are. */
+export async function asDocuments({ id, parts = [], request: { conversation_id, content, reply } }: Sending<'Messages.Send'>) {
+  const blobs = await blobsOf(id);
+  if (!blobs) return;
+  const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Without the posters.
+  send(conversation_id!, parts.flatMap((p, i) => (refs.includes(p.as) ? [asDocument(blobs[i]!, p.name)] : [])), captionOf(content), reply);
+  await cancel(id);
+}
+
+/** cancel gives up a message, and frees the space that its files take on the server. */
+export async function cancel(id: string) {
+  const stored = (await load<Sending>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may be further.
+  const { parts = [], refused } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
+  if (!refused && parts.every((p) => p.done)) return; // It is too late: the message may be there.
+  discard(id);
+  for (const { ref } of parts) if (ref) void post('Files.Delete', { ref });
+}

@@ -1,0 +1,43 @@
+// The pictures and films of a conversation, one after the other.
+
+import { call } from '../api/link.ts';
+import type { AlbumItem } from '../api/types.gen.ts';
+import type { Message } from '../store/log.ts';
+import { dialog } from '../store/state.ts';
+import { itemsOf } from './content.ts';
+
+export interface Slide { message: Message; index: number; item: AlbumItem }
+
+export const slidesOf = (message: Message): Slide[] => itemsOf(message.body.content)
+  .map((item, index) => ({ message, index, item }))
+  .filter(({ item }) => (item.image ?? item.video)?.media?.ref?.startsWith('kith-'));
+
+async function page(conversation_id: number, before: number) {
+  const reply = await call('Files.Shared', { conversation_id, before });
+  return { slides: (reply.events as Message[] ?? []).toReversed().flatMap(slidesOf), before: reply.before ?? 0 };
+}
+
+/** earlier returns some that come just before a message; none: there are none. */
+export async function earlier(conversation: number, seq: number): Promise<Slide[]> {
+  for (let before = seq; before;) {
+    const found = await page(conversation, before);
+    if (found.slides.length) return found.slides;
+    before = found.before;
+  }
+  return [];
+}
+
+/** later returns some that come just after it. The server pages only backwards, so it looks ever further ahead. */
+export async function later(conversation: number, seq: number): Promise<Slide[]> {
+  for (let span = 64; ; span *= 4) {
+    const all = seq + span > (dialog(conversation)?.state?.last?.seq ?? 0);
+    const slides: Slide[] = [];
+    let before = all ? 0 : seq + span;
+    do {
+      const found = await page(conversation, before);
+      slides.unshift(...found.slides.filter((s) => s.message.seq > seq));
+      before = found.before;
+    } while (before > seq + 1);
+    if (slides.length || all) return slides;
+  }
+}

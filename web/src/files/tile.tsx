@@ -1,0 +1,58 @@
+// A picture, or the poster of a film: in a message, and among the files of a chat.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import type { AlbumItem, Image } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { t } from '../text/index.ts';
+import type { Size } from './cache.ts';
+import { isFinal, useFile } from './fetch.ts';
+import type { Carrier } from './frame.tsx';
+import { length, Troubled, useBlur, useUnsent } from './parts.tsx';
+import { say } from './words.ts';
+
+/** The small thumbnail has 320 px. Nobody sees it if it is stretched to this. */
+const smallServes = 400;
+/** Thumbnails do not move. A GIF of at most so many bytes is fetched whole. */
+const movingBytes = 5e6;
+
+function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image): Size {
+  if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes) return '';
+  const side = Math.max(box.width / width, box.height / height) * Math.max(width, height);
+  return side * Math.min(devicePixelRatio, 2) <= smallServes ? 'small' : 'medium';
+}
+
+interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean }
+
+/** Tile fetches its picture while it is less than a screen away. With stop, Tab stops at it. */
+export function Tile({ item, index, grow, stop, conversation, message, sending }: Props) {
+  const image = item.image ?? item.video?.poster;
+  const ref = image?.media?.ref;
+  const box = useRef<HTMLButtonElement>(null);
+  const size = useSignal<Size | undefined>(undefined);
+  useEffect(() => {
+    const watch = new IntersectionObserver((seen) => {
+      const last = seen.at(-1)!;
+      size.value = last.isIntersecting && image ? sizeFor(last.boundingClientRect, image) : undefined;
+    }, { root: box.current!.closest('.scroll'), rootMargin: '100% 0px' });
+    watch.observe(box.current!);
+    return () => watch.disconnect();
+  }, [ref]);
+  const { url, trouble, again } = useFile(message && ref?.startsWith('kith-') ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
+  const src = useUnsent(sending, ref) ?? url;
+  const blur = useBlur(image?.blur);
+  const troubled = !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
+  const name = item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo;
+  const click = async () => {
+    if (troubled) again();
+    else if (message) (await import('./viewer.tsx')).view(conversation, message, index);
+  };
+  return (
+    <button class="tile" ref={box} style={{ flexGrow: grow }} tabIndex={stop ? 0 : -1} aria-label={troubled ? `${name}: ${say.troubles[troubled]}` : name}
+      aria-disabled={!message || (troubled && troubled !== 'failed')} onClick={click}>
+      {blur && !isFinal(troubled) && <img src={blur} alt="" />}
+      {src && <img src={src} alt="" draggable={false} />}
+      {troubled ? <Troubled trouble={troubled} /> : item.video && message && <><span class="pill num">{length(item.video.duration_ms)}</span><span class="ring"><Icon name="play" /></span></>}
+    </button>
+  );
+}

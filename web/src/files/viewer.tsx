@@ -1,0 +1,137 @@
+// A picture or a film on the whole screen, from where the person goes through the others of the conversation.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { open } from '../api/link.ts';
+import type { FilePlace } from '../api/types.gen.ts';
+import { authorOf } from '../dialogs/list.tsx';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { closeSheet, openSheet } from '../look/sheet.tsx';
+import { go, toChat } from '../route.ts';
+import type { Message } from '../store/log.ts';
+import { dialog } from '../store/state.ts';
+import { moment, t } from '../text/index.ts';
+import { captionOf } from './content.ts';
+import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
+import { Film } from './film.tsx';
+import { Troubled, useAddress, useBlur } from './parts.tsx';
+import { earlier, later, slidesOf, type Slide } from './slides.ts';
+import { say } from './words.ts';
+import { useZoom } from './zoom.ts';
+
+export const view = (conversation: number, message: Message, index: number) => openSheet(() => <Viewer conversation={conversation} first={{ message, index, item: slidesOf(message).find((s) => s.index === index)?.item ?? {} }} />);
+
+/** viewOnce shows a picture that the person has just opened. */
+export const viewOnce = (conversation: number, message: Message) => openSheet(() => <Viewer conversation={conversation} first={{ message, index: 0, item: { image: message.body.content!.image } }} once />);
+
+const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({ ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref, conversation_id, seq: message.seq });
+
+/** useSlides has the neighbours of the one that is shown before the person asks for them. */
+function useSlides(conversation: number, first: Slide, alone: boolean) {
+  const slides = useSignal(alone ? [first] : slidesOf(first.message));
+  const shown = useSignal(first);
+  const at = slides.value.findIndex((s) => s.message.seq === shown.value.message.seq && s.index === shown.value.index);
+  for (const [edge, ask] of [[0, earlier], [slides.value.length - 1, later]] as const) {
+    const seq = !alone && at === edge && open.value ? shown.value.message.seq : 0;
+    useEffect(() => {
+      if (!seq) return;
+      ask(conversation, seq).then((found) => {
+        const fresh = found.filter((f) => !slides.value.some((s) => s.message.seq === f.message.seq));
+        slides.value = ask === earlier ? [...fresh, ...slides.value] : [...slides.value, ...fresh];
+      }, () => {}); // What is here can be seen.
+    }, [seq]);
+  }
+  useEffect(() => whenGone((gone) => {
+    if (gone(placeOf(conversation, shown.value))) closeSheet();
+    slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));
+  }), []);
+  return { shown, before: slides.value[at - 1], after: slides.value[at + 1] };
+}
+
+function Viewer({ conversation, first, once = false }: { conversation: number; first: Slide; once?: boolean }) {
+  const box = useRef<HTMLDialogElement>(null);
+  const { shown, before, after } = useSlides(conversation, first, once);
+  const unsaved = useSignal<Trouble | undefined>(undefined);
+  const show = (next?: Slide) => { if (next) { shown.value = next; unsaved.value = undefined; zoom.reset(); box.current!.focus(); } };
+  const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
+  const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // A slip of the finger must not end the only look.
+  useLayoutEffect(() => {
+    const el = box.current!;
+    el.addEventListener('close', closeSheet);
+    el.showModal();
+    el.focus();
+    return () => { el.removeEventListener('close', closeSheet); el.close(); };
+  }, []);
+  const { message, item } = shown.value;
+  const place = placeOf(conversation, shown.value);
+  const d = dialog(conversation);
+  const saves = !once && !d?.info?.protected;
+  const keys = (e: KeyboardEvent) => {
+    const act = { ArrowLeft: () => side(-1), ArrowRight: () => side(1), ...(item.image && { '+': () => zoom.by(1.5), '=': () => zoom.by(1.5), '-': () => zoom.by(1 / 1.5) }) }[e.key];
+    if (act && !e.ctrlKey && !e.metaKey && !(e.target instanceof HTMLVideoElement)) { e.preventDefault(); act(); }
+  };
+  const caption = captionOf(message.body.content);
+  return (
+    <dialog class="viewer" ref={box} tabIndex={-1} aria-label={item.video ? t.video : t.photo} onKeyDown={keys} onContextMenu={(e) => { if (!saves) e.preventDefault(); }}>
+      <div class="bar">
+        <span class="grow" aria-live="polite"><b class="cut" dir="auto">{d && authorOf(d, message)}</b><span class="small cut">{unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}</span></span>
+        {item.image && <><Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} /><Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} /></>}
+        {!once && <Tool icon="chats" name={say.toMessage} act={() => { closeSheet(); go(toChat(conversation, message.seq)); }} />}
+        {saves && <Tool icon="take" name={say.download} act={() => download(place).catch((no) => { unsaved.value = troubleOf(no); })} />}
+        <Tool icon="x" name={t.close} act={closeSheet} />
+      </div>
+      <div class={zoom.scale > 1 ? 'stage near' : 'stage'} style={zoom.style} {...zoom.on}>
+        {once ? <Fleeting place={place} /> : <Shown key={`${message.seq} ${shown.value.index}`} conversation={conversation} slide={shown.value} near={zoom.scale > 1} />}
+      </div>
+      {before && <Tool icon="back" name={say.previous} act={() => show(before)} />}
+      {after && <Tool icon="next" name={say.next} act={() => show(after)} />}
+      {[before, after].map((s, i) => s && <Ahead key={i} place={placeOf(conversation, s, true)} />)}
+      {caption && <p class="caption" dir="auto" tabIndex={0}>{caption}</p>}
+    </dialog>
+  );
+}
+
+const Tool = ({ icon, name, act }: { icon: IconName; name: string; act: () => void }) => <button class={`icon to-${icon}`} aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
+
+/** Ahead fetches a picture that may be the next. */
+const Ahead = ({ place }: { place: FilePlace }) => { useFile(place, 'medium'); return null; };
+
+/** The larger thumbnail has so many px. A screen that shows much more gets the picture itself. */
+const medium = 1280;
+
+function Shown({ conversation, slide, near }: { conversation: number; slide: Slide; near: boolean }) {
+  const { image, video } = slide.item;
+  const { width = 1, height = 1, media } = image ?? {};
+  const side = Math.min(1, innerWidth / width, innerHeight / height) * Math.max(width, height) * devicePixelRatio;
+  const place = placeOf(conversation, slide, true);
+  const thumbnail = useFile(place, 'medium');
+  const whole = useFile(place, image && thumbnail.url && (near || side > 1.25 * medium || media?.mime === 'image/gif') ? '' : undefined);
+  const blur = useBlur(image?.blur);
+  if (video) return <Film place={placeOf(conversation, slide)} poster={thumbnail.url} />;
+  const { trouble } = thumbnail;
+  return (
+    <>
+      <div class="shown" role="img" aria-label={t.photo} style={{ '--ratio': width / height, '--width': `${width}px` }}>
+        {!isFinal(trouble) && [...new Set([thumbnail.url ?? blur, whole.sharp && whole.url])].map((src) => src && <img key={src} src={src} alt="" draggable={false} />)}
+      </div>
+      <span role="status">{trouble && (!thumbnail.url || trouble !== 'failed') && <button disabled={isFinal(trouble)} onClick={thumbnail.again}><Troubled trouble={trouble} /></button>}</span>
+    </>
+  );
+}
+
+/** Fleeting has a picture that opens once for as long as it is on the screen, and in no cache. */
+function Fleeting({ place }: { place: FilePlace }) {
+  const blob = useSignal<Blob | undefined>(undefined);
+  const trouble = useSignal<Trouble | undefined>(undefined);
+  useEffect(() => {
+    const stop = new AbortController();
+    const get = () => fetchFile(place, '', stop.signal).then((b) => { blob.value = b; }, (no) => {
+      trouble.value = troubleOf(no);
+      if (!isFinal(trouble.value) && !stop.signal.aborted) setTimeout(get, 1000); // There is only a minute.
+    });
+    void get();
+    return () => stop.abort();
+  }, []);
+  const src = useAddress(blob.value);
+  return src ? <img src={src} alt={t.photo} draggable={false} /> : <span role="status">{trouble.value && <span class="trouble">{isFinal(trouble.value) ? say.opened : trouble.value === 'failed' ? say.reconnecting : say.troubles[trouble.value]}</span>}</span>;
+}

@@ -1,0 +1,64 @@
+// Fingers, the mouse and the wheel on a picture: they move and enlarge it, or go to the next one.
+
+import { useSignal } from '@preact/signals';
+import { useRef } from 'preact/hooks';
+
+const most = 8;
+/** A finger has swiped when it has gone so many px. */
+const swipe = 60;
+
+const whole = { scale: 1, x: 0, y: 0 }; // x and y: from the middle of the stage to the middle of the picture, in px.
+
+/** useZoom returns what to put on the stage. swiped gets -1 or 1 for the sides, and 0 for up and down. */
+export function useZoom(swiped: (way: number) => void) {
+  const now = useSignal(whole);
+  const stage = useRef<HTMLDivElement>(null);
+  const fingers = useRef(new Map<number, { x: number; y: number }>()).current;
+  const moved = useRef(false);
+  /** put keeps an enlarged picture from leaving the stage. */
+  const put = ({ scale, x, y }: typeof whole) => {
+    const picture = stage.current!.firstElementChild as HTMLElement;
+    const within = (n: number, size: number, room: number) => { const free = Math.max(0, size * scale - room) / 2; return Math.max(-free, Math.min(n, free)); };
+    now.value = { scale, x: within(x, picture.offsetWidth, stage.current!.clientWidth), y: within(y, picture.offsetHeight, stage.current!.clientHeight) };
+  };
+  /** by enlarges around a point of the window, which stays where it is. */
+  const by = (factor: number, at?: { x: number; y: number }) => {
+    const { left, top, width, height } = stage.current!.getBoundingClientRect();
+    const [x, y] = at ? [at.x - left - width / 2, at.y - top - height / 2] : [0, 0];
+    const scale = Math.max(1, Math.min(now.value.scale * factor, most));
+    const k = scale / now.value.scale;
+    put({ scale, x: x - (x - now.value.x) * k, y: y - (y - now.value.y) * k });
+  };
+  const lift = (e: PointerEvent) => {
+    if (!fingers.delete(e.pointerId) || now.value.scale > 1) return;
+    const { x, y } = now.value;
+    now.value = whole;
+    if (e.type === 'pointerup' && Math.max(Math.abs(x), Math.abs(y) / 2) > swipe) swiped(Math.abs(x) > Math.abs(y) ? -Math.sign(x) : 0);
+  };
+  const on = {
+    ref: stage,
+    onPointerDown(e: PointerEvent) {
+      moved.current = false;
+      if (!e.button && (e.pointerType !== 'mouse' || !(e.target instanceof HTMLVideoElement))) fingers.set(e.pointerId, { x: e.x, y: e.y });
+    },
+    onPointerMove(e: PointerEvent) {
+      const was = fingers.get(e.pointerId);
+      if (!was || (!moved.current && Math.hypot(e.x - was.x, e.y - was.y) < 4)) return;
+      moved.current = true;
+      stage.current!.setPointerCapture(e.pointerId);
+      const other = [...fingers.values()].find((f) => f !== was);
+      fingers.set(e.pointerId, { x: e.x, y: e.y });
+      const next = { ...now.value, x: now.value.x + e.x - was.x, y: now.value.y + e.y - was.y };
+      if (other) by(Math.hypot(e.x - other.x, e.y - other.y) / (Math.hypot(was.x - other.x, was.y - other.y) || 1), other);
+      else if (next.scale > 1) put(next);
+      else now.value = next;
+    },
+    onPointerUp: lift,
+    onPointerCancel: lift,
+    onWheel(e: WheelEvent) { e.preventDefault(); if (!stage.current!.querySelector('video')) by(Math.exp(-e.deltaY / (e.ctrlKey ? 100 : 400)), e); },
+    onDblClick(e: MouseEvent) { if (!stage.current!.querySelector('video')) by(now.value.scale > 1 ? 0 : 2.5, e); },
+    onClick(e: MouseEvent) { if (e.target === stage.current && !moved.current) swiped(0); },
+  };
+  const { scale, x, y } = now.value;
+  return { on, by, scale, reset: () => { now.value = whole; }, style: { '--move': `translate(${x}px, ${y}px) scale(${scale})` } };
+}
