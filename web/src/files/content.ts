@@ -36,10 +36,11 @@ export function layout(items: AlbumItem[], words: boolean): Layout {
   const sizes = items.map((item) => item.image ?? item.video ?? {});
   const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
   let next = 0;
-  const rows = (rowsOf[items.length] ?? rowsOf.at(-1)!).map((n) => {
+  const rows = (rowsOf[items.length] ?? rowsOf.at(-1)!).map((n, _, all) => {
     const cells = sizes.slice(next, next + n).map(({ width, height }, i) => ({ index: next + i, ratio: width && height ? within(least, width / height, most) : 1.5 }));
     next += n;
-    return { cells, ratio: Math.max(items.length > 1 ? 1.5 : 0, cells.reduce((sum, c) => sum + c.ratio, 0)) };
+    const leastRatio = items.length > 1 ? Math.max(1.5, 0.8 * all.length) : 0; // So an album is not much higher than wide.
+    return { cells, ratio: Math.max(leastRatio, cells.reduce((sum, c) => sum + c.ratio, 0)) };
   });
   const ratio = 1 / rows.reduce((sum, row) => sum + 1 / row.ratio, 0);
   if (items.length > 1) return { width: room.width, ratio, rows };

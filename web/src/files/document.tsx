@@ -13,18 +13,18 @@ import type { Carrier } from './frame.tsx';
 import { howFar, Ring, troubleIcons } from './parts.tsx';
 import { say } from './words.ts';
 
-interface Lined { icon: IconName; name: string; says: string; label?: string; sending?: Sending; stop?: boolean; act?: () => void }
+interface Lined { icon: IconName; name: string; says: string; does?: string; sending?: Sending; stop?: boolean; act?: () => void }
 
 /** Name cuts a long name in its middle: the end says what kind of file it is. Marks that could turn that end around are left out. */
 export function Name({ name }: { name: string }) {
   const [, start, end] = /^(.*?)(\.\w{1,8})?$/s.exec(name.replace(/\p{Bidi_Control}/gu, ''))!;
-  return <b class="name" dir="ltr" title={`${start}${end ?? ''}`}><bdi class="cut">{start}</bdi>{end}</b>;
+  return <b class="name" dir="ltr" title={`${start}${end ?? ''}`}><bdi class="cut" aria-hidden="true">{start}</bdi><span aria-hidden="true">{end}</span><span class="sr">{start}{end}</span></b>;
 }
 
-export function Line({ icon, name, says, label, sending, stop, act }: Lined) {
+export function Line({ icon, name, says, does, sending, stop, act }: Lined) {
   const going = sending && uploading(sending) && !sending.refused ? sending : undefined;
   const inner = <>{going ? <Ring sending={going} /> : <i class="sign"><Icon name={icon} /></i>}<Name name={name} /><span class="says cut num">{going ? howFar(going).says : says}</span></>;
-  return act ? <button class="line" tabIndex={stop ? 0 : -1} aria-label={label} onClick={act}>{inner}</button> : <div class="line">{inner}</div>;
+  return act ? <button class="line" tabIndex={stop ? 0 : -1} onClick={act}>{does && <span class="sr">{does}: </span>}{inner}</button> : <div class="line">{inner}</div>;
 }
 
 export function Document({ content: { file }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
@@ -41,7 +41,7 @@ export function Document({ content: { file }, conversation, message, sending, st
   }, [tries.value]);
   const name = file?.name || t.file;
   const says = trouble.value ? say.troubles[trouble.value] : bytes(file?.media?.bytes ?? 0);
-  return <Line icon={trouble.value ? troubleIcons[trouble.value] : 'file'} name={name} says={says} label={`${say.download}: ${name}, ${says}`} sending={sending} stop={stop} act={message && !isFinal(trouble.value) ? save : undefined} />;
+  return <Line icon={trouble.value ? troubleIcons[trouble.value] : 'file'} name={name} says={says} does={say.download} sending={sending} stop={stop} act={message && !isFinal(trouble.value) ? save : undefined} />;
 }
 
 /** Once looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
@@ -64,5 +64,5 @@ export function Once({ conversation: conversation_id, message, sending }: Carrie
     }
     may.value = asked.value = false;
   };
-  return <Line icon="once" name={t.photo} says={may.value ? say.once : say.opened} label={say.openOnce} sending={sending} act={seq && may.value ? look : undefined} />;
+  return <Line icon="once" name={t.photo} says={may.value ? say.once : say.opened} does={say.openOnce} sending={sending} act={seq && may.value ? look : undefined} />;
 }

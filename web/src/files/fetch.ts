@@ -49,9 +49,9 @@ export const freshToken = () => (renewing ??= renew().finally(() => { renewing =
 /** linkTo returns an address that needs no token. */
 export const linkTo = async (file: FilePlace) => (await knock('Files.Link', { file })).path!;
 
-/** download has the browser save a file, however large. */
-export async function download(file: FilePlace) {
-  Object.assign(document.createElement('a'), { href: `${await linkTo(file)}&download`, download: '' }).click();
+/** download has the browser save a file, however large. The name is for one that has none. */
+export async function download(file: FilePlace, name = '') {
+  Object.assign(document.createElement('a'), { href: `${await linkTo(file)}&download`, download: name }).click();
 }
 
 /** useFile fetches a file while a size is given. It tries again by itself as long as that can help. */
@@ -73,6 +73,7 @@ export function useFile(place: FilePlace | undefined, size: Size | undefined) {
     });
     return () => { stop.abort(); clearTimeout(timer); };
   }, [key, size, tries.value, trouble === 'failed' && open.value]);
+  useEffect(() => () => { got.value = undefined; }, [key]);
   useEffect(() => {
     if (!entry) return;
     entry.users++;

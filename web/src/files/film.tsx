@@ -10,7 +10,7 @@ import { alone, Troubled } from './parts.tsx';
 import { say } from './words.ts';
 
 /** A film that waits for bytes and has got none for so many ms has lost its connection. */
-const stalled = 8000;
+const stalled = 5000;
 /** If it fails so often at one position although the server sends bytes, the browser cannot play it. */
 const hopeless = 3;
 
@@ -35,7 +35,7 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) =
   let [at, playing, failures, useless, timer] = [0, true, 0, 0, 0];
   const after = (ms: number) => { clearTimeout(timer); timer = self.setTimeout(load, ms); };
   async function load() {
-    if (video.readyState) [at, playing] = [video.currentTime, !video.paused || (playing && Boolean(video.error))];
+    if (video.readyState) at = video.currentTime;
     try {
       const link = await linkTo(place);
       if (stop.signal.aborted) return;
@@ -49,6 +49,7 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) =
       else after(pause(failures++));
     }
   }
+  on('play pause', () => { if (!video.error) playing = !video.paused; });
   on('error', () => after(pause(failures++) / 2));
   on('waiting seeking loadstart progress', () => { if (video.readyState < video.HAVE_FUTURE_DATA && !video.error && video.src) after(stalled); });
   on('canplay playing', () => { clearTimeout(timer); tell(); });

@@ -39,7 +39,7 @@ export function OwnFiles() {
             const says = [bytes(f.bytes ?? 0), brief(f.at ?? 0), say.states[f.state ?? 'UPLOADING']].filter(Boolean).join(' · ');
             return (
               <li key={f.ref}>
-                <Line icon={icons[f.kind ?? ''] ?? 'file'} name={name} says={says} label={`${say.download}: ${name}, ${says}`} stop
+                <Line icon={icons[f.kind ?? ''] ?? 'file'} name={name} says={says} does={say.download} stop
                   act={f.state === 'READY' || f.state === 'HELD' ? () => void download({ ref: f.ref }).catch(tell) : undefined} />
                 <button class="icon" aria-label={say.delete(name)} onClick={() => confirm(say.deleteAsk, say.deleteSays(name), t.delete, () => void remove(f).catch(() => {}))}><Icon name="bin" /></button>
               </li>

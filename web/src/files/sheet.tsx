@@ -58,9 +58,10 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
     asked.value = false;
     if (!all.length || (once.value && !mayOnce)) return;
     closeSheet();
+    if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // After the sheet has given the focus back.
     if (drafted) begin(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as Offered[], { caption: caption.value.trim(), documents: documents.value, once: once.value });
-  });
+  }, [asked.value, offered.value]); // Who sends before all files are examined waits for that.
   useEffect(() => { if (!mayOnce) once.value = false; }, [mayOnce]);
   useEffect(() => () => { if (!document.querySelector('.offered')) offered.value = []; }, []);
   const keys = (e: KeyboardEvent) => {

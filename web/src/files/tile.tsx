@@ -11,8 +11,8 @@ import type { Carrier } from './frame.tsx';
 import { length, Troubled, useBlur, useUnsent } from './parts.tsx';
 import { say } from './words.ts';
 
-/** The small thumbnail has 320 px. Nobody sees it if it is stretched to this. */
-const smallServes = 400;
+/** The small thumbnail has 320 px. It may be stretched to this. */
+const smallServes = 480;
 /** Thumbnails do not move. A GIF of at most so many bytes is fetched whole. */
 const movingBytes = 5e6;
 
@@ -24,21 +24,23 @@ function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image):
 
 interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean }
 
-/** Tile fetches its picture while it is less than a screen away. With stop, Tab stops at it. */
+/** Tile has its picture while it is less than a screen away. With stop, Tab stops at it. */
 export function Tile({ item, index, grow, stop, conversation, message, sending }: Props) {
   const image = item.image ?? item.video?.poster;
   const ref = image?.media?.ref;
   const box = useRef<HTMLButtonElement>(null);
   const size = useSignal<Size | undefined>(undefined);
+  const far = useSignal(false); // Then the cache may drop its picture.
   useEffect(() => {
     const watch = new IntersectionObserver((seen) => {
       const last = seen.at(-1)!;
+      far.value = !last.isIntersecting;
       size.value = last.isIntersecting && image ? sizeFor(last.boundingClientRect, image) : undefined;
     }, { root: box.current!.closest('.scroll'), rootMargin: '100% 0px' });
     watch.observe(box.current!);
     return () => watch.disconnect();
   }, [ref]);
-  const { url, trouble, again } = useFile(message && ref?.startsWith('kith-') ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
+  const { url, trouble, again } = useFile(message && !far.value && ref?.startsWith('kith-') ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
   const src = useUnsent(sending, ref) ?? url;
   const blur = useBlur(image?.blur);
   const troubled = !src && (!item.video || isFinal(trouble)) ? trouble : undefined;

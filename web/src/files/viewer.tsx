@@ -26,6 +26,13 @@ export const viewOnce = (conversation: number, message: Message) => openSheet(()
 
 const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({ ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref, conversation_id, seq: message.seq });
 
+/** nameOf is what a picture or a film is saved as. Only its sender knows what it was called. */
+function nameOf({ message: { at }, index, item }: Slide): string {
+  const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace('T', ' ').replaceAll(':', '-');
+  const type = (item.image ?? item.video)?.media?.mime?.split('/')[1] ?? '';
+  return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${{ jpeg: 'jpg', quicktime: 'mov' }[type] ?? type}`;
+}
+
 /** useSlides has the neighbours of the one that is shown before the person asks for them. */
 function useSlides(conversation: number, first: Slide, alone: boolean) {
   const slides = useSignal(alone ? [first] : slidesOf(first.message));
@@ -77,7 +84,7 @@ function Viewer({ conversation, first, once = false }: { conversation: number; f
         <span class="grow" aria-live="polite"><b class="cut" dir="auto">{d && authorOf(d, message)}</b><span class="small cut">{unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}</span></span>
         {item.image && <><Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} /><Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} /></>}
         {!once && <Tool icon="chats" name={say.toMessage} act={() => { closeSheet(); go(toChat(conversation, message.seq)); }} />}
-        {saves && <Tool icon="take" name={say.download} act={() => download(place).catch((no) => { unsaved.value = troubleOf(no); })} />}
+        {saves && <Tool icon="take" name={say.download} act={() => download(place, nameOf(shown.value)).catch((no) => { unsaved.value = troubleOf(no); })} />}
         <Tool icon="x" name={t.close} act={closeSheet} />
       </div>
       <div class={zoom.scale > 1 ? 'stage near' : 'stage'} style={zoom.style} {...zoom.on}>

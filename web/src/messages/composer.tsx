@@ -136,7 +136,7 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
       {text || edits || !records
         ? <button key="send" class="icon send" aria-label={edits ? t.save : t.send} disabled={!ready}
           onContextMenu={(e) => { if (!edits) laterMenu(e, submit); }}><Icon name={edits ? 'check' : 'send'} /></button>
-        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={() => { recording.value = true; }}><Icon name="mic" /></button>}
+        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={(e) => { recording.value = e.detail < 2; /* A double click on Send ends here. */ }}><Icon name="mic" /></button>}
       {recording.value && <Lazy load={recorder} what="Recorder" props={{ conversation, end: () => { recording.value = false; } }} quiet />}
       {dragged && <p class="drop"><Icon name="attach" />{t.dropHere}</p>}
     </form>

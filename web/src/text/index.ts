@@ -112,7 +112,7 @@ export const list = (names: string[], type: Intl.ListFormatType = 'conjunction')
 /** bytes says how much that is. */
 export function bytes(n: number): string {
   const [unit, size] = n < 1e6 ? ['kilobyte', 1e3] as const : n < 1e9 ? ['megabyte', 1e6] as const : ['gigabyte', 1e9] as const;
-  return new Intl.NumberFormat(language.value, { style: 'unit', unit, maximumFractionDigits: n < 1e7 ? 1 : 0 }).format(n / size);
+  return new Intl.NumberFormat(language.value, { style: 'unit', unit, maximumFractionDigits: n < 1e7 ? 1 : 0 }).format(n && Math.max(n / size, 0.1));
 }
 
 /** number writes large numbers with separators. */
