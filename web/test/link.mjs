@@ -14,6 +14,9 @@ export class Link {
   state = 'up';
   wasDown = false;
   pairs = new Set();
+  sent = 0; // Bytes to the server,
+  received = 0; // and from it.
+  limit = Infinity; // When both together are more than this, the link is cut.
 
   join(near, port) {
     if (this.state === 'cut') return near.resetAndDestroy();
@@ -24,6 +27,10 @@ export class Link {
       one.on('error', () => other.destroy());
       one.on('close', () => { this.pairs.delete(pair); other.destroy(); });
       one.pipe(other);
+      one.on('data', ({ length }) => {
+        this[one === near ? 'sent' : 'received'] += length;
+        if (this.sent + this.received > this.limit) this.cut();
+      });
     }
     if (this.state === 'silent') pair.far.pause();
   }
@@ -32,11 +39,15 @@ export class Link {
   cut() {
     this.state = 'cut';
     this.wasDown = true;
+    this.limit = Infinity;
     for (const { near, far } of this.pairs) {
       // A socket that is being shut down cannot be reset. Node then never closes it, and hangs at its exit.
       for (const socket of [near, far]) socket.writableEnded ? socket.destroy() : socket.resetAndDestroy();
     }
   }
+
+  /** cutAfter cuts it when so many more bytes have passed. */
+  cutAfter(bytes) { this.limit = this.sent + this.received + bytes; }
 
   /** silence lets everything through to the server and nothing back, as at the edge of a network. */
   silence() {

@@ -4,6 +4,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { film, picture, sound, upload } from './samples.mjs';
 import { shared, until, World } from './world.mjs';
 
 const folder = process.env.PICTURES ?? join(tmpdir(), 'kith-pictures');
@@ -69,14 +70,39 @@ async function town(world, ann) {
   for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
-  return { direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+  return { ...await withFiles(world, ann, priya, tomas), direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+}
+
+/** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
+async function withFiles(world, ann, priya, tomas) {
+  const [photos, papers] = [await world.group('Photos', ann, priya, tomas), await world.group('Papers', ann, priya, tomas)];
+  const samples = [await picture('dawn'), await picture('cove', 900, 1200), await picture('dusk'), await picture('ridge', 1200, 1200), await picture('night'), await film()];
+  const image = async (who, i) => ({ media: await upload(who, samples[i]) });
+  const send = async (who, conversation_id, content) => (await who.call('Messages.Send', { conversation_id, content })).seq;
+  await send(ann, photos, { image: await image(ann, 1) });
+  const seq = await send(priya, photos, { album: { caption: '早上的海面像镜子。Same again tomorrow', items: await Promise.all([0, 1, 2, 3, 4].map(async (i) => ({ image: await image(priya, i) }))) } });
+  await ann.call('Reactions.React', { conversation_id: photos, request_id: 'r', seq, emoji: ['❤️'] });
+  await send(ann, photos, { video: { media: await upload(ann, samples[5]), width: 640, height: 360, duration_ms: 1000, poster: await image(ann, 2) } });
+  const table = { name: 'Tide table for December, with the moon.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(184_000, 'tide') };
+  const waveform = Buffer.from(Array.from({ length: 60 }, (_, i) => 128 + 127 * Math.sin(i * i / 40))).toString('base64');
+  const lost = await image(tomas, 4);
+  await send(tomas, papers, { image: lost });
+  await tomas.call('Files.Delete', { request_id: 'd', ref: lost.media.ref });
+  await send(tomas, papers, { file: { media: await upload(tomas, table), name: table.name } });
+  await send(tomas, papers, { voice: { media: await upload(tomas, sound(14)), duration_ms: 14_000, waveform } });
+  await send(ann, papers, { file: { media: await upload(ann, table), name: 'Route.gpx', caption: 'The way around the island' } });
+  await send(priya, papers, { image: { ...await image(priya, 3), once: true } });
+  await tomas.call('Profiles.Change', { request_id: 'photo', avatar: (await image(tomas, 2)).media.ref });
+  return { photos, papers, samples: [...samples, table, { name: 'IMG_2041.heic', mimeType: 'image/heic', buffer: Buffer.alloc(2e6) }] };
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ direct, group, channel, friend, contact, stranger }) => {
+const screens = ({ direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
+  const choose = async (page, files, click) => { await (await Promise.all([page.waitForEvent('filechooser'), click()]))[0].setFiles(files); await page.locator('dialog img').first().waitFor(); };
+  const offer = (files) => async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await choose(page, files, () => item(page, 'photo')); };
   return {
     chats: ['#/'],
     direct: [`#/c/${direct}`],
@@ -96,7 +122,23 @@ const screens = ({ direct, group, channel, friend, contact, stranger }) => {
     reactions: [`#/c/${group}`, async (page) => { await message(page, '.bubble:has(.reactions)'); await item(page, 'smile'); }],
     delete: [`#/c/${group}`, async (page) => { await message(page); await page.locator('[role=menuitem].bad').last().click(); }],
     pins: [`#/c/${group}`, (page) => page.locator('.pinned button').click()],
-    'new-poll': [`#/c/${group}`, async (page) => { await page.locator('.composer .icon:has(.i-plus)').click(); await item(page, 'poll'); }],
+    'new-poll': [`#/c/${group}`, async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await item(page, 'poll'); }],
+    'files-photos': [`#/c/${photos}`],
+    'files-papers': [`#/c/${papers}`, (page) => page.locator('.voice .sign').click()],
+    'files-offer': [`#/c/${photos}`, offer(samples.slice(0, 1))],
+    'files-offer-many': [`#/c/${photos}`, offer(samples.slice(3))],
+    'files-drop': [`#/c/${photos}`, (page) => page.evaluate(() => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([], 'a'));
+      dispatchEvent(new DragEvent('dragenter', { dataTransfer }));
+    })],
+    'files-recording': [`#/c/${papers}`, async (page) => { await page.locator('.composer .send').click(); await page.getByText('0:02').waitFor(); }],
+    'files-viewer': [`#/c/${photos}`, (page) => page.locator('.tile').nth(3).click()],
+    'files-film': [`#/c/${photos}`, (page) => page.locator('.tile').last().click()],
+    'files-shared': [`#/c/${photos}/files`],
+    'files-documents': [`#/c/${papers}/files`, (page) => page.locator('.shared .tabs button').nth(1).click()],
+    'files-none': [`#/c/${direct}/files`],
+    'files-avatar': ['#/settings/profile', async (page) => { await page.locator('.picture .button').click(); await choose(page, samples[0], () => page.locator('dialog .pad .button').click()); }],
     scheduled: [`#/c/${direct}`, (page) => page.locator('.typing .value').click()],
     'member-menu': [`#/c/${group}/details`, (page) => page.locator('.rows.people .icon:has(.i-more)').first().click()],
     person: [`#/c/${group}/details`, (page) => page.locator('.rows.people .wide').last().click()],
@@ -125,7 +167,7 @@ const screens = ({ direct, group, channel, friend, contact, stranger }) => {
 
 /** show opens the client for somebody, or for nobody, and takes a picture of each screen. */
 async function show(view, user, screens) {
-  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', ...views[view] });
+  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone'], ...views[view] });
   context.setDefaultTimeout(10_000);
   const page = await context.newPage();
   const server = `http://127.0.0.1:${shared.server.port}`;
@@ -139,6 +181,7 @@ async function show(view, user, screens) {
     await page.waitForLoadState('networkidle');
     await act?.(page);
     await page.waitForLoadState('networkidle');
+    if (name.startsWith('files')) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
     await page.screenshot({ path: `${folder}/${name}-${view}.png` });
   }
   await context.close();

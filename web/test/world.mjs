@@ -16,7 +16,7 @@ export const shared = {
     this.server = await Server.start();
     this.browser = await chromium.launch({
       executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
-      args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage'],
+      args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream'],
     });
   },
   async stop() {
@@ -82,7 +82,7 @@ export class World {
   async end() {
     for (const p of this.people.filter((p) => p.context)) {
       // Browsers log each failed connection. A page whose network was cut can do nothing about it.
-      const errors = p.errors.filter((e) => !p.link.wasDown || !e.includes('net::ERR_'));
+      const errors = p.errors.filter((e) => (!p.link.wasDown || !e.includes('net::ERR_')) && !p.refusals.some((status) => e.includes(`a status of ${status}`)));
       await p.context.close();
       await p.link.close();
       p.requests.delete(p.link.url);
@@ -95,6 +95,7 @@ export class World {
 class Person {
   requests = new Set(); // Origins of the addresses that their pages have asked.
   errors = [];
+  refusals = []; // The statuses of HTTP that the story has them meet. Browsers log each.
 
   constructor(name, id) {
     Object.assign(this, { name, id, token: shared.server.token(id, 'another') });

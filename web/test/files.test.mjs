@@ -1,0 +1,306 @@
+// Pictures, voice, films and documents.
+
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { axe, barriers } from './access.test.mjs';
+import { fetched, film, picture, sound, upload } from './samples.mjs';
+import { story } from './story.mjs';
+import { shared, until } from './world.mjs';
+
+const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
+const sheet = (person) => person.page.getByRole('dialog');
+
+async function chooses(person, files, click) {
+  const [chooser] = await Promise.all([person.page.waitForEvent('filechooser'), click()]);
+  await chooser.setFiles(files);
+}
+
+async function attaches(person, ...files) {
+  await button(person.page, 'Add').click();
+  await chooses(person, files, () => person.page.getByRole('menuitem', { name: 'Photo or video' }).click());
+}
+
+/** hands gives a file to the page by the events of the clipboard or of the mouse. */
+const hands = (person, type, { name, mimeType, buffer }) => person.field.evaluate((field, [type, name, mimeType, bytes]) => {
+  const data = new DataTransfer();
+  data.items.add(new File([Uint8Array.from(atob(bytes), (c) => c.charCodeAt(0))], name, { type: mimeType }));
+  const how = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+  field.dispatchEvent(type === 'paste' ? new ClipboardEvent(type, how) : new DragEvent(type, how));
+}, [type, name, mimeType, buffer.toString('base64')]);
+
+async function sends(person, caption) {
+  if (caption) await sheet(person).getByRole('textbox', { name: 'Caption' }).fill(caption);
+  await button(sheet(person), 'Send').click();
+  await sheet(person).waitFor({ state: 'detached' });
+}
+
+/** widths are those of the fetched pictures in a part of the page. */
+const widths = (part) => part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
+
+const history = async (person, conversation_id) => (await person.call('Messages.History', { conversation_id })).events?.filter((e) => e.body.content) ?? [];
+
+async function hasNoBarrier({ page }) {
+  if (!await page.evaluate(() => Boolean(globalThis.axe))) await page.evaluate(await readFile(axe, 'utf8'));
+  assert.deepEqual(await page.evaluate(barriers), []);
+}
+
+async function saved(person, click) {
+  const [download] = await Promise.all([person.page.waitForEvent('download'), click()]);
+  return { name: download.suggestedFilename(), buffer: await readFile(await download.path()) };
+}
+
+/** blobsKept counts the messages whose files are in the browser's database. */
+const blobsKept = (person) => person.page.evaluate((name) => new Promise((resolve) => {
+  indexedDB.open(name).onsuccess = ({ target: { result: db } }) => {
+    db.transaction('rows').objectStore('rows').count(IDBKeyRange.bound('blobs:', 'blobs;')).onsuccess = (e) => { db.close(); resolve(e.target.result); };
+  };
+}), `kith/demo/${person.id}`);
+
+story('files: pictures that are chosen, pasted and dropped arrive, and are looked at one after the other', async (world) => {
+  const [ann, bob] = [await world.person('Ann', { reducedMotion: 'reduce' }), await world.person('Bob', { reducedMotion: 'reduce', colorScheme: 'dark' })];
+  const talk = await world.direct(ann, bob);
+  const [dawn, cove, dusk] = [await picture('dawn'), await picture('cove', 600, 900), await picture('dusk', 800, 500)];
+  const seq = await bob.says(talk, 'How was it?');
+  await ann.opens('Bob');
+  await ann.chooses('Reply', 'How was it?');
+  await ann.begins('Like a mirror');
+  await attaches(ann, dawn);
+  await sends(ann);
+  await bob.row('Photo · Like a mirror').waitFor();
+  assert.equal((await history(bob, talk))[1].body.reply_to, seq);
+  await until(['', true], () => ann.field.evaluate((field) => [field.value, field === document.activeElement]));
+
+  await hands(ann, 'paste', cove);
+  await button(sheet(ann), 'Remove cove.jpg').waitFor();
+  await hands(ann, 'drop', dawn);
+  await button(sheet(ann), 'Remove dawn.jpg').click();
+  await hands(ann, 'dragenter', dusk);
+  await ann.page.getByText('Drop files here').waitFor();
+  await hands(ann, 'drop', dusk);
+  await ann.page.getByRole('dialog', { name: 'Send 2 photos' }).waitFor();
+  await hasNoBarrier(ann);
+  await sends(ann, 'Later');
+  await bob.row('Album · Later').waitFor();
+
+  let answer;
+  const held = new Promise((resolve) => { answer = resolve; });
+  await bob.context.route('**/v1/files/**', async (route) => { await held; await route.continue(); });
+  await bob.opens('Ann');
+  const place = () => bob.log.getByText('How was it?').first().boundingBox();
+  const before = await place();
+  await until(3, () => bob.log.locator('img[src^="data:"]').count());
+  answer();
+  await until([1280, 213, 320], () => widths(bob.log));
+  assert.deepEqual(await place(), before, 'text moved while pictures were loaded');
+  await ann.edits('Later', 'In the evening');
+  await bob.sees('In the evening');
+  await hasNoBarrier(bob);
+
+  await button(bob.log, 'Photo').first().click();
+  await sheet(bob).getByText('Like a mirror').waitFor();
+  await button(sheet(bob), 'Next').waitFor();
+  await bob.page.keyboard.press('ArrowRight');
+  await sheet(bob).getByText('In the evening').waitFor();
+  await until([600], () => widths(sheet(bob)));
+  await hasNoBarrier(bob);
+  const address = await sheet(bob).locator('img').last().getAttribute('src');
+  await ann.revokes('In the evening');
+  await sheet(bob).waitFor({ state: 'detached' });
+  assert.equal(await bob.page.evaluate((src) => Object.assign(new Image(), { src: `${src}#again` }).decode().then(() => 'kept', () => 'gone'), address), 'gone');
+  bob.errors = bob.errors.filter((e) => !e.includes('ERR_FILE_NOT_FOUND')); // That was the last line.
+
+  await bob.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/details`);
+  await bob.page.getByRole('link', { name: 'Files' }).click();
+  await until(1, () => button(bob.page.getByRole('region', { name: 'Files' }), 'Photo').count());
+  await hasNoBarrier(bob);
+  assert.equal(await blobsKept(ann), 0);
+});
+
+story('files: what is no picture goes as a document, byte for byte, and its owner can delete it', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  ann.refusals = [400, 410];
+  const heic = { name: 'IMG_1.heic', mimeType: 'image/heic', buffer: Buffer.from('ftypheic') };
+  await attaches(ann, heic);
+  await sheet(ann).getByText('It goes as a document').waitFor();
+  await sends(ann);
+  assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), { name: heic.name, buffer: heic.buffer });
+
+  const whole = await picture('dawn');
+  const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
+  await attaches(ann, half);
+  await sends(ann);
+  await ann.log.getByText('this is not a whole picture').waitFor();
+  await button(ann.log, 'Not sent. Try again').click();
+  await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
+  await until(['IMG_1.heic', 'dawn.jpg'], async () => (await history(bob, talk)).map((e) => e.body.content.file.name));
+
+  await ann.page.evaluate(() => { location.hash = '#/settings/storage'; });
+  await button(ann.page, 'Delete dawn.jpg').waitFor();
+  await hasNoBarrier(ann);
+  await button(ann.page, 'Delete dawn.jpg').click();
+  await button(sheet(ann), 'Delete').click();
+  await button(ann.page, 'Delete dawn.jpg').waitFor({ state: 'detached' });
+  await ann.page.goBack();
+  await button(ann.log, /^Download: dawn.jpg/).click();
+  await ann.sees('This file was deleted');
+});
+
+story('files: a voice message is recorded and played, one at a time', async (world) => {
+  const [ann, bob] = [await world.person('Ann', { permissions: ['microphone'] }), await world.person('Bob')];
+  const talk = await world.direct(ann, bob);
+  await ann.call('Messages.Send', { conversation_id: talk, content: { voice: { media: await upload(ann, sound(60)), duration_ms: 60_000 } } });
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  await button(ann.page, 'Record your voice').click();
+  await ann.page.getByRole('timer').waitFor();
+  await ann.page.keyboard.press('Escape');
+  await button(ann.page, 'Record your voice').click();
+  await ann.page.getByRole('timer').getByText(/0:(0[2-9]|[1-5])/).waitFor();
+  await hasNoBarrier(ann);
+  await ann.page.keyboard.press('Enter');
+  await until(2, async () => (await history(bob, talk)).length);
+  const { duration_ms, waveform } = (await history(bob, talk))[1].body.content.voice;
+  assert.ok(duration_ms >= 2000);
+  assert.equal(Math.max(...Buffer.from(waveform, 'base64')), 255);
+
+  const [long, recorded] = [0, 1].map((i) => bob.log.getByRole('group', { name: 'Voice message' }).nth(i));
+  const position = async (voice) => Number(await voice.getByRole('slider').inputValue());
+  await long.getByRole('slider').fill('30000');
+  await button(long, 'Play').click();
+  await until(true, async () => await position(long) > 30_100);
+  await button(long, 'Speed: 1×').click();
+  await button(long, 'Speed: 1.5×').waitFor();
+  await button(recorded, 'Play').click();
+  await until(true, async () => await position(recorded) > 0);
+  await button(long, 'Play').waitFor();
+  assert.ok(await position(long) < 60_000 && await position(long) > 30_000, 'it was paused, and has not ended');
+});
+
+story('files: a film arrives once and whole over a connection that breaks, with a reload and a second tab', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
+  const talk = await world.direct(ann, bob);
+  const sample = await film(40e6);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  await ann.canWorkAlone();
+  const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
+  await writeFile(path, sample.buffer);
+  await attaches(ann, path);
+  const breaks = async () => { ann.link.cutAfter(9e6); ann.link.mend(); await until('cut', () => ann.link.state); };
+  await Promise.all([breaks(), sends(ann, 'The whole morning')]);
+  await ann.log.getByRole('progressbar').waitFor();
+  await breaks();
+
+  await ann.context.route('**/v1/uploads/*', (route) => route.fulfill({ status: 507 }));
+  ann.refusals = [409, 423, 507];
+  ann.link.mend();
+  await ann.writes('It is on its way');
+  await bob.sees('It is on its way');
+  await ann.page.reload();
+  await ann.sees('The whole morning');
+  const first = ann.page;
+  await ann.comes();
+  await ann.opens('Bob');
+  await Promise.all([breaks(), ann.context.unrouteAll()]);
+  ann.link.mend();
+  await bob.sees('The whole morning');
+  for (const page of [first, ann.page]) await until([0, 1], async () => [await page.getByRole('progressbar').count(), await page.getByRole('log').getByText('The whole morning').count()]);
+
+  const [, { body: { content: { video } } }, ...more] = await history(bob, talk);
+  assert.deepEqual([more, video.width, video.poster.width, video.duration_ms > 0], [[], 640, 640, true]);
+  assert.equal((await ann.call('Files.List')).files.length, 2, 'the film and its poster are each uploaded once');
+  assert.ok(ann.link.sent < 1.6 * sample.buffer.length, `${ann.link.sent} bytes were sent: it began anew`);
+  await until(0, () => blobsKept(ann));
+
+  bob.refusals = [401];
+  await bob.context.route('**/v1/files/*link=*', (route) => route.fulfill({ status: 401 }), { times: 1 });
+  await button(bob.log, /^Video/).click();
+  await until(true, () => sheet(bob).locator('video').evaluate((v) => v.currentTime > 0));
+  assert.ok(sample.buffer.equals((await saved(bob, () => button(sheet(bob), 'Download').click())).buffer));
+});
+
+story('files: an upload that is cancelled leaves nothing behind, and signing out takes waiting files off the device', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.context.route('**/v1/uploads/*', () => {});
+  const sample = await picture('dawn', 300, 200);
+  await attaches(ann, sample);
+  await sends(ann);
+  await until([1, 1], async () => [await blobsKept(ann), (await ann.call('Files.List')).files?.length]);
+  await button(ann.log, 'Cancel the upload').click();
+  await until([0, undefined], async () => [await blobsKept(ann), (await ann.call('Files.List')).files]);
+  assert.equal(await button(ann.log, 'Photo').count(), 0);
+  assert.deepEqual(await history(bob, talk), []);
+
+  await attaches(ann, sample);
+  await sends(ann);
+  await until(1, () => blobsKept(ann));
+  await ann.page.getByRole('link', { name: 'Settings' }).click();
+  await button(ann.page, 'Sign out').click();
+  await Promise.all([ann.page.waitForEvent('load'), button(sheet(ann), 'Sign out').click()]);
+  assert.deepEqual(await ann.page.evaluate(() => indexedDB.databases()), []);
+});
+
+story('files: a picture that is being checked appears by itself, and one that could not be loaded can be tried again', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  ann.refusals = [409, 503];
+  let answer = { status: 409, json: { code: 'conflict' } };
+  await ann.context.route('**/v1/files/**', (route) => (answer ? route.fulfill(answer) : route.continue()));
+  await bob.call('Messages.Send', { conversation_id: talk, content: { image: { media: await upload(bob, await picture('dawn', 300, 200)) } } });
+  await ann.sees('Being checked…');
+  answer = { status: 503, json: { code: 'overloaded' } };
+  await button(ann.log, /Not loaded/).click();
+  answer = undefined;
+  await until([300], () => widths(ann.log));
+});
+
+story('files: who is removed from a group cannot fetch them', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.person('Bob')];
+  const conversation_id = await world.group('Paddle', ann, bob);
+  const media = await upload(ann, await picture('dawn'));
+  const { seq } = await ann.call('Messages.Send', { conversation_id, content: { image: { media } } });
+  await bob.opens('Paddle');
+  await button(bob.log, 'Photo').click();
+  await until([1280], async () => (await widths(sheet(bob))).slice(0, 1));
+  const { path } = await bob.call('Files.Link', { file: { ...media, conversation_id, seq } });
+  bob.refusals = [403];
+  await ann.call('Groups.Remove', { request_id: 'out', conversation_id, user_id: bob.id });
+  assert.equal((await fetched(bob, media.ref, conversation_id, seq)).status, 403);
+  assert.equal(await bob.page.evaluate(async (path) => (await fetch(path)).status, path), 403);
+  await until([], () => widths(bob.page));
+});
+
+story('files: a picture that opens once does so once, and its sender does not learn when', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  await attaches(ann, await picture('night', 500, 300));
+  await sheet(ann).getByRole('switch', { name: 'Opens once' }).check();
+  await sends(ann);
+  await button(bob.log, /^Open the photo/).click();
+  await until([500], () => widths(sheet(bob)));
+  assert.equal(await button(sheet(bob), 'Download').count(), 0);
+  await bob.page.keyboard.press('Escape');
+  await bob.sees('No longer available');
+  await bob.page.reload();
+  await bob.sees('No longer available');
+  await ann.log.getByText('Opens once').click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
+  assert.equal(await ann.page.getByRole('menuitem', { name: /Forward|Edit/ }).count(), 0);
+  assert.deepEqual(await widths(ann.log), []);
+});
+
+story('files: a photo becomes the picture of a profile', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
+  await ann.says(await world.direct(ann, bob), 'hello');
+  await ann.page.evaluate(() => { location.hash = '#/settings/profile'; });
+  await button(ann.page, /picture/).click();
+  await chooses(ann, await picture('dawn'), () => button(sheet(ann), 'Upload a photo').click());
+  await sheet(ann).getByRole('slider').fill('2');
+  await hasNoBarrier(ann);
+  await button(sheet(ann), 'Save').click();
+  await until(1, async () => (await widths(ann.page.getByRole('navigation', { name: 'Kith' }))).length);
+  await bob.opens('Ann');
+  await until([320], () => widths(bob.row('Ann')));
+});
