@@ -69,7 +69,7 @@ story('a picture cannot make the browser ask for any other address', async (worl
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/v1/export' });
   await bob.says(await world.direct(ann, bob), '', { content: { image: { media: { ref: '/art/../v1/export' }, caption: 'look' } } });
   await ann.opens('Bob');
-  await ann.sees('look');
+  await ann.sees('Photo · look');
   assert.equal(await ann.page.locator('img').count(), 0);
 });
 

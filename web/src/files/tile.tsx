@@ -11,15 +11,15 @@ import type { Carrier } from './frame.tsx';
 import { length, Troubled, useBlur, useUnsent } from './parts.tsx';
 import { say } from './words.ts';
 
-/** The small thumbnail has 320 px. It may be stretched to this. */
-const smallServes = 480;
+/** The small thumbnail has so many px. On a dense screen one of them may cover one and a half. */
+const small = 320;
 /** Thumbnails do not move. A GIF of at most so many bytes is fetched whole. */
 const movingBytes = 5e6;
 
 function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image): Size {
   if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes) return '';
   const side = Math.max(box.width / width, box.height / height) * Math.max(width, height);
-  return side * Math.min(devicePixelRatio, 2) <= smallServes ? 'small' : 'medium';
+  return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }
 
 interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean }
