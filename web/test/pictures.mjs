@@ -123,7 +123,7 @@ const screens = ({ direct, group, channel, friend, contact, stranger, photos, pa
     delete: [`#/c/${group}`, async (page) => { await message(page); await page.locator('[role=menuitem].bad').last().click(); }],
     pins: [`#/c/${group}`, (page) => page.locator('.pinned button').click()],
     'new-poll': [`#/c/${group}`, async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await item(page, 'poll'); }],
-    'files-photos': [`#/c/${photos}`],
+    'files-photos': [`#/c/${photos}`, (page) => page.locator('.tile [src^=blob]').last().waitFor()],
     'files-papers': [`#/c/${papers}`, (page) => page.locator('.voice .sign').click()],
     'files-offer': [`#/c/${photos}`, offer(samples.slice(0, 1))],
     'files-offer-many': [`#/c/${photos}`, offer(samples.slice(3))],
