@@ -90,7 +90,7 @@ func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 }
 
 func content(file []byte, path ...string) []byte {
-	b := (&mp4{r: bytes.NewReader(file)}).find(box{end: int64(len(file))}, path...)
+	b := (&mp4{r: bytes.NewReader(file), left: maxBoxes}).find(box{end: int64(len(file))}, path...)
 	return file[b.body:b.end]
 }
 

@@ -40,8 +40,12 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	if err != nil {
 		return nil, err
 	}
-	openings.Put(tx, pb.OpenedOnceKey{Seq: req.Seq, Member: me.Number}, &pb.OpenedOnce{At: tx.Now().UnixMilli(), Device: tx.Caller().Device})
 	row := attached.Edit(tx, pb.AttachedKey{Seq: req.Seq})
+	owner, id := parseRef(tx, row.Refs[0])
+	if _, err := entity.Ask[*pb.LocateFileResponse](tx, &pb.FindFileRequest{Owner: owner, Id: id}); err != nil {
+		return nil, err // The only look must not be spent on a picture that waits for the scanner.
+	}
+	openings.Put(tx, pb.OpenedOnceKey{Seq: req.Seq, Member: me.Number}, &pb.OpenedOnce{At: tx.Now().UnixMilli(), Device: tx.Caller().Device})
 	row.Unopened -= min(1, row.Unopened)
 	if end := tx.Now().Add(openFor); row.Unopened == 0 || row.Until < end.UnixMilli() {
 		closeAt(tx, req.Seq, row, end)
