@@ -1506,20 +1506,107 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 	return 0
 }
 
+type RejudgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // User ids.
+	Posed         bool                   `protobuf:"varint,2,opt,name=posed,proto3" json:"posed,omitempty"`  // These people are adults who have posed as minors.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RejudgeRequest) Reset() {
+	*x = RejudgeRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RejudgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RejudgeRequest) ProtoMessage() {}
+
+func (x *RejudgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RejudgeRequest.ProtoReflect.Descriptor instead.
+func (*RejudgeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *RejudgeRequest) GetPeople() []string {
+	if x != nil {
+		return x.People
+	}
+	return nil
+}
+
+func (x *RejudgeRequest) GetPosed() bool {
+	if x != nil {
+		return x.Posed
+	}
+	return false
+}
+
+type RejudgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RejudgeResponse) Reset() {
+	*x = RejudgeResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RejudgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RejudgeResponse) ProtoMessage() {}
+
+func (x *RejudgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RejudgeResponse.ProtoReflect.Descriptor instead.
+func (*RejudgeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
+}
+
 // AgeChanged says that the server knows another age band of the user: they, or their app, have
 // said it, or they have grown older.
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	BecameMinor   bool                   `protobuf:"varint,2,opt,name=became_minor,json=becameMinor,proto3" json:"became_minor,omitempty"`      // They were not known to be one. What strangers have begun with them ends.
-	PosedAsMinor  bool                   `protobuf:"varint,3,opt,name=posed_as_minor,json=posedAsMinor,proto3" json:"posed_as_minor,omitempty"` // A correction says that they are an adult. They stop being a friend or a follower of minors.
+	Rejudged      bool                   `protobuf:"varint,4,opt,name=rejudged,proto3" json:"rejudged,omitempty"` // A stricter rule applies than was known. What the right age would have prevented ends.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgeChanged) Reset() {
 	*x = AgeChanged{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1618,7 @@ func (x *AgeChanged) String() string {
 func (*AgeChanged) ProtoMessage() {}
 
 func (x *AgeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1631,7 @@ func (x *AgeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeChanged.ProtoReflect.Descriptor instead.
 func (*AgeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AgeChanged) GetBand() AgeBand {
@@ -1554,16 +1641,9 @@ func (x *AgeChanged) GetBand() AgeBand {
 	return AgeBand_AGE_UNKNOWN
 }
 
-func (x *AgeChanged) GetBecameMinor() bool {
+func (x *AgeChanged) GetRejudged() bool {
 	if x != nil {
-		return x.BecameMinor
-	}
-	return false
-}
-
-func (x *AgeChanged) GetPosedAsMinor() bool {
-	if x != nil {
-		return x.PosedAsMinor
+		return x.Rejudged
 	}
 	return false
 }
@@ -1587,7 +1667,7 @@ type Age struct {
 
 func (x *Age) Reset() {
 	*x = Age{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1679,7 @@ func (x *Age) String() string {
 func (*Age) ProtoMessage() {}
 
 func (x *Age) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1692,7 @@ func (x *Age) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Age.ProtoReflect.Descriptor instead.
 func (*Age) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Age) GetBand() AgeBand {
@@ -1667,7 +1747,7 @@ type AgeRefusal struct {
 
 func (x *AgeRefusal) Reset() {
 	*x = AgeRefusal{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1759,7 @@ func (x *AgeRefusal) String() string {
 func (*AgeRefusal) ProtoMessage() {}
 
 func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1772,7 @@ func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeRefusal.ProtoReflect.Descriptor instead.
 func (*AgeRefusal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AgeRefusal) GetUntil() int64 {
@@ -1714,7 +1794,7 @@ type AgeReport struct {
 
 func (x *AgeReport) Reset() {
 	*x = AgeReport{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1806,7 @@ func (x *AgeReport) String() string {
 func (*AgeReport) ProtoMessage() {}
 
 func (x *AgeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1819,7 @@ func (x *AgeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeReport.ProtoReflect.Descriptor instead.
 func (*AgeReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AgeReport) GetUserId() string {
@@ -1775,7 +1855,7 @@ type AgeDoubt struct {
 
 func (x *AgeDoubt) Reset() {
 	*x = AgeDoubt{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1787,7 +1867,7 @@ func (x *AgeDoubt) String() string {
 func (*AgeDoubt) ProtoMessage() {}
 
 func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1800,7 +1880,7 @@ func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeDoubt.ProtoReflect.Descriptor instead.
 func (*AgeDoubt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AgeDoubt) GetReports() []*AgeReportsResponse_Report {
@@ -1837,7 +1917,7 @@ type DoubtedPerson struct {
 
 func (x *DoubtedPerson) Reset() {
 	*x = DoubtedPerson{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1929,7 @@ func (x *DoubtedPerson) String() string {
 func (*DoubtedPerson) ProtoMessage() {}
 
 func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1942,7 @@ func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoubtedPerson.ProtoReflect.Descriptor instead.
 func (*DoubtedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DoubtedPerson) GetUserId() string {
@@ -1905,7 +1985,7 @@ type AgeReportsResponse_Report struct {
 
 func (x *AgeReportsResponse_Report) Reset() {
 	*x = AgeReportsResponse_Report{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +1997,7 @@ func (x *AgeReportsResponse_Report) String() string {
 func (*AgeReportsResponse_Report) ProtoMessage() {}
 
 func (x *AgeReportsResponse_Report) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,12 +2129,15 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x14DeviceRefusalRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"-\n" +
 	"\x15DeviceRefusalResponse\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until\"\x88\x01\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\">\n" +
+	"\x0eRejudgeRequest\x12\x16\n" +
+	"\x06people\x18\x01 \x03(\tR\x06people\x12\x14\n" +
+	"\x05posed\x18\x02 \x01(\bR\x05posed\"\x11\n" +
+	"\x0fRejudgeResponse\"g\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12!\n" +
-	"\fbecame_minor\x18\x02 \x01(\bR\vbecameMinor\x12$\n" +
-	"\x0eposed_as_minor\x18\x03 \x01(\bR\fposedAsMinor:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01\"\xf8\x01\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1a\n" +
+	"\brejudged\x18\x04 \x01(\bR\brejudged:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xf8\x01\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
@@ -2084,7 +2167,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\x85\n" +
+	"\x05ADULT\x10\x042\xd1\n" +
 	"\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
@@ -2102,7 +2185,8 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x04Said\x12\x19.kith.v1.SaidOfAgeRequest\x1a\x1a.kith.v1.SaidOfAgeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x05Unsay\x12\x18.kith.v1.UnsayAgeRequest\x1a\x19.kith.v1.UnsayAgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12E\n" +
 	"\x04Turn\x12\x17.kith.v1.TurnAgeRequest\x1a\x18.kith.v1.TurnAgeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12]\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12J\n" +
+	"\aRejudge\x12\x17.kith.v1.RejudgeRequest\x1a\x18.kith.v1.RejudgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
 	"\fRefuseDevice\x12\x1c.kith.v1.RefuseDeviceRequest\x1a\x1d.kith.v1.RefuseDeviceResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12c\n" +
 	"\rDeviceRefusal\x12\x1d.kith.v1.DeviceRefusalRequest\x1a\x1e.kith.v1.DeviceRefusalResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2119,7 +2203,7 @@ func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_actors_feature_ages_ages_proto_goTypes = []any{
 	(AgeBand)(0),                      // 0: kith.v1.AgeBand
 	(*DeclareAgeRequest)(nil),         // 1: kith.v1.DeclareAgeRequest
@@ -2152,25 +2236,27 @@ var file_actors_feature_ages_ages_proto_goTypes = []any{
 	(*RefuseDeviceResponse)(nil),      // 28: kith.v1.RefuseDeviceResponse
 	(*DeviceRefusalRequest)(nil),      // 29: kith.v1.DeviceRefusalRequest
 	(*DeviceRefusalResponse)(nil),     // 30: kith.v1.DeviceRefusalResponse
-	(*AgeChanged)(nil),                // 31: kith.v1.AgeChanged
-	(*Age)(nil),                       // 32: kith.v1.Age
-	(*AgeRefusal)(nil),                // 33: kith.v1.AgeRefusal
-	(*AgeReport)(nil),                 // 34: kith.v1.AgeReport
-	(*AgeDoubt)(nil),                  // 35: kith.v1.AgeDoubt
-	(*DoubtedPerson)(nil),             // 36: kith.v1.DoubtedPerson
-	(*AgeReportsResponse_Report)(nil), // 37: kith.v1.AgeReportsResponse.Report
+	(*RejudgeRequest)(nil),            // 31: kith.v1.RejudgeRequest
+	(*RejudgeResponse)(nil),           // 32: kith.v1.RejudgeResponse
+	(*AgeChanged)(nil),                // 33: kith.v1.AgeChanged
+	(*Age)(nil),                       // 34: kith.v1.Age
+	(*AgeRefusal)(nil),                // 35: kith.v1.AgeRefusal
+	(*AgeReport)(nil),                 // 36: kith.v1.AgeReport
+	(*AgeDoubt)(nil),                  // 37: kith.v1.AgeDoubt
+	(*DoubtedPerson)(nil),             // 38: kith.v1.DoubtedPerson
+	(*AgeReportsResponse_Report)(nil), // 39: kith.v1.AgeReportsResponse.Report
 }
 var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
-	36, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
+	38, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
 	0,  // 3: kith.v1.AgeReportsResponse.band:type_name -> kith.v1.AgeBand
-	37, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	39, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	0,  // 5: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
-	36, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
+	38, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
 	0,  // 7: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
 	0,  // 8: kith.v1.Age.band:type_name -> kith.v1.AgeBand
-	37, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	39, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	1,  // 10: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
 	3,  // 11: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
 	5,  // 12: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
@@ -2184,25 +2270,27 @@ var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	21, // 20: kith.v1.Ages.Said:input_type -> kith.v1.SaidOfAgeRequest
 	23, // 21: kith.v1.Ages.Unsay:input_type -> kith.v1.UnsayAgeRequest
 	25, // 22: kith.v1.Ages.Turn:input_type -> kith.v1.TurnAgeRequest
-	27, // 23: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
-	29, // 24: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
-	2,  // 25: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
-	4,  // 26: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
-	6,  // 27: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
-	8,  // 28: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
-	10, // 29: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
-	12, // 30: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
-	14, // 31: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
-	16, // 32: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
-	18, // 33: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
-	20, // 34: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
-	22, // 35: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
-	24, // 36: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
-	26, // 37: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
-	28, // 38: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
-	30, // 39: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
-	25, // [25:40] is the sub-list for method output_type
-	10, // [10:25] is the sub-list for method input_type
+	31, // 23: kith.v1.Ages.Rejudge:input_type -> kith.v1.RejudgeRequest
+	27, // 24: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
+	29, // 25: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
+	2,  // 26: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
+	4,  // 27: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
+	6,  // 28: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
+	8,  // 29: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
+	10, // 30: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
+	12, // 31: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
+	14, // 32: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
+	16, // 33: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
+	18, // 34: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
+	20, // 35: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
+	22, // 36: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
+	24, // 37: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
+	26, // 38: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
+	32, // 39: kith.v1.Ages.Rejudge:output_type -> kith.v1.RejudgeResponse
+	28, // 40: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
+	30, // 41: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
+	26, // [26:42] is the sub-list for method output_type
+	10, // [10:26] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -2220,7 +2308,7 @@ func file_actors_feature_ages_ages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1473,6 +1473,7 @@ type FriendToldRequest struct {
 	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
 	State         FriendChanged_State    `protobuf:"varint,3,opt,name=state,proto3,enum=kith.v1.FriendChanged_State" json:"state,omitempty"`
 	Request       *PendingFriend         `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // Only for ASKS_YOU.
+	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`  // The other person was erased, so a request to them ends, too.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1535,6 +1536,13 @@ func (x *FriendToldRequest) GetRequest() *PendingFriend {
 	return nil
 }
 
+func (x *FriendToldRequest) GetErased() bool {
+	if x != nil {
+		return x.Erased
+	}
+	return false
+}
+
 type FriendToldResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1573,7 +1581,6 @@ func (*FriendToldResponse) Descriptor() ([]byte, []int) {
 
 type ReviewFriendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Posed         bool                   `protobuf:"varint,1,opt,name=posed,proto3" json:"posed,omitempty"`     // The user is an adult who has posed as a minor; false: the other way round.
 	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"` // The requests are done.
 	Cursor        string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1608,13 +1615,6 @@ func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ReviewFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFriendsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
-}
-
-func (x *ReviewFriendsRequest) GetPosed() bool {
-	if x != nil {
-		return x.Posed
-	}
-	return false
 }
 
 func (x *ReviewFriendsRequest) GetFriends() bool {
@@ -2356,17 +2356,17 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06REMOVE\x10\x06\x12\t\n" +
 	"\x05BLOCK\x10\a\x12\v\n" +
 	"\aUNBLOCK\x10\b\"\x16\n" +
-	"\x14DecideFriendResponse\"\xad\x01\n" +
+	"\x14DecideFriendResponse\"\xc5\x01\n" +
 	"\x11FriendToldRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\x122\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1c.kith.v1.FriendChanged.StateR\x05state\x120\n" +
-	"\arequest\x18\x04 \x01(\v2\x16.kith.v1.PendingFriendR\arequest\"\x14\n" +
-	"\x12FriendToldResponse\"d\n" +
-	"\x14ReviewFriendsRequest\x12\x14\n" +
-	"\x05posed\x18\x01 \x01(\bR\x05posed\x12\x18\n" +
+	"\arequest\x18\x04 \x01(\v2\x16.kith.v1.PendingFriendR\arequest\x12\x16\n" +
+	"\x06erased\x18\x05 \x01(\bR\x06erased\"\x14\n" +
+	"\x12FriendToldResponse\"T\n" +
+	"\x14ReviewFriendsRequest\x12\x18\n" +
 	"\afriends\x18\x02 \x01(\bR\afriends\x12\x16\n" +
-	"\x06cursor\x18\x04 \x01(\tR\x06cursorJ\x04\b\x03\x10\x04\"\x17\n" +
+	"\x06cursor\x18\x04 \x01(\tR\x06cursorJ\x04\b\x01\x10\x02J\x04\b\x03\x10\x04\"\x17\n" +
 	"\x15ReviewFriendsResponse\"&\n" +
 	"\x10EndFriendRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x13\n" +

@@ -507,6 +507,7 @@ func (m *FriendToldRequest) CloneVT() *FriendToldRequest {
 	r.OtherId = m.OtherId
 	r.State = m.State
 	r.Request = m.Request.CloneVT()
+	r.Erased = m.Erased
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -539,7 +540,6 @@ func (m *ReviewFriendsRequest) CloneVT() *ReviewFriendsRequest {
 		return (*ReviewFriendsRequest)(nil)
 	}
 	r := new(ReviewFriendsRequest)
-	r.Posed = m.Posed
 	r.Friends = m.Friends
 	r.Cursor = m.Cursor
 	if len(m.unknownFields) > 0 {
@@ -1999,6 +1999,16 @@ func (m *FriendToldRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Erased {
+		i--
+		if m.Erased {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Request != nil {
 		size, err := m.Request.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -2110,16 +2120,6 @@ func (m *ReviewFriendsRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		}
 		i--
 		dAtA[i] = 0x10
-	}
-	if m.Posed {
-		i--
-		if m.Posed {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
-		i--
-		dAtA[i] = 0x8
 	}
 	return len(dAtA) - i, nil
 }
@@ -3139,6 +3139,9 @@ func (m *FriendToldRequest) SizeVT() (n int) {
 		l = m.Request.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Erased {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3159,9 +3162,6 @@ func (m *ReviewFriendsRequest) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
-	if m.Posed {
-		n += 2
-	}
 	if m.Friends {
 		n += 2
 	}
@@ -6093,6 +6093,26 @@ func (m *FriendToldRequest) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Erased", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Erased = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -6195,26 +6215,6 @@ func (m *ReviewFriendsRequest) UnmarshalVT(dAtA []byte) error {
 			return fmt.Errorf("proto: ReviewFriendsRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
-		case 1:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Posed", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.Posed = bool(v != 0)
 		case 2:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Friends", wireType)

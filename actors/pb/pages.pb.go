@@ -1575,102 +1575,6 @@ func (*ReviewFollowersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
 }
 
-type IgnoredFollowersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	People        []string               `protobuf:"bytes,2,rep,name=people,proto3" json:"people,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *IgnoredFollowersRequest) Reset() {
-	*x = IgnoredFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *IgnoredFollowersRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*IgnoredFollowersRequest) ProtoMessage() {}
-
-func (x *IgnoredFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use IgnoredFollowersRequest.ProtoReflect.Descriptor instead.
-func (*IgnoredFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *IgnoredFollowersRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *IgnoredFollowersRequest) GetPeople() []string {
-	if x != nil {
-		return x.People
-	}
-	return nil
-}
-
-type IgnoredFollowersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *IgnoredFollowersResponse) Reset() {
-	*x = IgnoredFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *IgnoredFollowersResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*IgnoredFollowersResponse) ProtoMessage() {}
-
-func (x *IgnoredFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use IgnoredFollowersResponse.ProtoReflect.Descriptor instead.
-func (*IgnoredFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
-}
-
-func (x *IgnoredFollowersResponse) GetPeople() []string {
-	if x != nil {
-		return x.People
-	}
-	return nil
-}
-
 type ReviewFollowedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1680,7 +1584,7 @@ type ReviewFollowedRequest struct {
 
 func (x *ReviewFollowedRequest) Reset() {
 	*x = ReviewFollowedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1596,7 @@ func (x *ReviewFollowedRequest) String() string {
 func (*ReviewFollowedRequest) ProtoMessage() {}
 
 func (x *ReviewFollowedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1609,7 @@ func (x *ReviewFollowedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFollowedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFollowedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReviewFollowedRequest) GetCursor() string {
@@ -1723,7 +1627,7 @@ type ReviewFollowedResponse struct {
 
 func (x *ReviewFollowedResponse) Reset() {
 	*x = ReviewFollowedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +1639,7 @@ func (x *ReviewFollowedResponse) String() string {
 func (*ReviewFollowedResponse) ProtoMessage() {}
 
 func (x *ReviewFollowedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +1652,7 @@ func (x *ReviewFollowedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFollowedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFollowedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
 }
 
 type CountFollowersRequest struct {
@@ -1759,7 +1663,7 @@ type CountFollowersRequest struct {
 
 func (x *CountFollowersRequest) Reset() {
 	*x = CountFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1675,7 @@ func (x *CountFollowersRequest) String() string {
 func (*CountFollowersRequest) ProtoMessage() {}
 
 func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1688,7 @@ func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersRequest.ProtoReflect.Descriptor instead.
 func (*CountFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
 }
 
 type CountFollowersResponse struct {
@@ -1795,7 +1699,7 @@ type CountFollowersResponse struct {
 
 func (x *CountFollowersResponse) Reset() {
 	*x = CountFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1807,7 +1711,7 @@ func (x *CountFollowersResponse) String() string {
 func (*CountFollowersResponse) ProtoMessage() {}
 
 func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1820,7 +1724,7 @@ func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersResponse.ProtoReflect.Descriptor instead.
 func (*CountFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
 }
 
 type FollowersCountedRequest struct {
@@ -1833,7 +1737,7 @@ type FollowersCountedRequest struct {
 
 func (x *FollowersCountedRequest) Reset() {
 	*x = FollowersCountedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +1749,7 @@ func (x *FollowersCountedRequest) String() string {
 func (*FollowersCountedRequest) ProtoMessage() {}
 
 func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +1762,7 @@ func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedRequest.ProtoReflect.Descriptor instead.
 func (*FollowersCountedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FollowersCountedRequest) GetFollowers() uint32 {
@@ -1883,7 +1787,7 @@ type FollowersCountedResponse struct {
 
 func (x *FollowersCountedResponse) Reset() {
 	*x = FollowersCountedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +1799,7 @@ func (x *FollowersCountedResponse) String() string {
 func (*FollowersCountedResponse) ProtoMessage() {}
 
 func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +1812,7 @@ func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedResponse.ProtoReflect.Descriptor instead.
 func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
 }
 
 // PageOpened is the first event of a page.
@@ -1921,7 +1825,7 @@ type PageOpened struct {
 
 func (x *PageOpened) Reset() {
 	*x = PageOpened{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +1837,7 @@ func (x *PageOpened) String() string {
 func (*PageOpened) ProtoMessage() {}
 
 func (x *PageOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +1850,7 @@ func (x *PageOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageOpened.ProtoReflect.Descriptor instead.
 func (*PageOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PageOpened) GetUserId() string {
@@ -1968,7 +1872,7 @@ type FollowersChanged struct {
 
 func (x *FollowersChanged) Reset() {
 	*x = FollowersChanged{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1980,7 +1884,7 @@ func (x *FollowersChanged) String() string {
 func (*FollowersChanged) ProtoMessage() {}
 
 func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1993,7 +1897,7 @@ func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersChanged.ProtoReflect.Descriptor instead.
 func (*FollowersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FollowersChanged) GetFollowers() uint32 {
@@ -2021,7 +1925,7 @@ type AskingFollower struct {
 
 func (x *AskingFollower) Reset() {
 	*x = AskingFollower{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +1937,7 @@ func (x *AskingFollower) String() string {
 func (*AskingFollower) ProtoMessage() {}
 
 func (x *AskingFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +1950,7 @@ func (x *AskingFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskingFollower.ProtoReflect.Descriptor instead.
 func (*AskingFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AskingFollower) GetUserId() string {
@@ -2075,7 +1979,7 @@ type PageDoor struct {
 
 func (x *PageDoor) Reset() {
 	*x = PageDoor{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +1991,7 @@ func (x *PageDoor) String() string {
 func (*PageDoor) ProtoMessage() {}
 
 func (x *PageDoor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2004,7 @@ func (x *PageDoor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageDoor.ProtoReflect.Descriptor instead.
 func (*PageDoor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PageDoor) GetAsked() bool {
@@ -2134,7 +2038,7 @@ type PageShuts struct {
 
 func (x *PageShuts) Reset() {
 	*x = PageShuts{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2146,7 +2050,7 @@ func (x *PageShuts) String() string {
 func (*PageShuts) ProtoMessage() {}
 
 func (x *PageShuts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2159,7 +2063,7 @@ func (x *PageShuts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageShuts.ProtoReflect.Descriptor instead.
 func (*PageShuts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PageShuts) GetCount() uint32 {
@@ -2179,7 +2083,7 @@ type Followed struct {
 
 func (x *Followed) Reset() {
 	*x = Followed{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[45]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2095,7 @@ func (x *Followed) String() string {
 func (*Followed) ProtoMessage() {}
 
 func (x *Followed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[45]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2108,7 @@ func (x *Followed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Followed.ProtoReflect.Descriptor instead.
 func (*Followed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Followed) GetUserId() string {
@@ -2226,7 +2130,7 @@ type Follows struct {
 
 func (x *Follows) Reset() {
 	*x = Follows{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[46]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2142,7 @@ func (x *Follows) String() string {
 func (*Follows) ProtoMessage() {}
 
 func (x *Follows) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[46]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2155,7 @@ func (x *Follows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follows.ProtoReflect.Descriptor instead.
 func (*Follows) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Follows) GetFollowers() uint32 {
@@ -2367,12 +2271,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x16ReviewFollowersRequest\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\bR\tfollowers\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x19\n" +
-	"\x17ReviewFollowersResponse\"J\n" +
-	"\x17IgnoredFollowersRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
-	"\x06people\x18\x02 \x03(\tR\x06people\"2\n" +
-	"\x18IgnoredFollowersResponse\x12\x16\n" +
-	"\x06people\x18\x01 \x03(\tR\x06people\"/\n" +
+	"\x17ReviewFollowersResponse\"/\n" +
 	"\x15ReviewFollowedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x18\n" +
 	"\x16ReviewFollowedResponse\"\x17\n" +
@@ -2402,7 +2301,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\aFollows\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\x80\x0e\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\x98\r\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
@@ -2423,8 +2322,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
 	"\x04Shut\x12\x18.kith.v1.ShutPageRequest\x1a\x19.kith.v1.ShutPageResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12`\n" +
 	"\x0fReviewFollowers\x12\x1f.kith.v1.ReviewFollowersRequest\x1a .kith.v1.ReviewFollowersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12f\n" +
-	"\aIgnored\x12 .kith.v1.IgnoredFollowersRequest\x1a!.kith.v1.IgnoredFollowersResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12]\n" +
 	"\x0eReviewFollowed\x12\x1e.kith.v1.ReviewFollowedRequest\x1a\x1f.kith.v1.ReviewFollowedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\x05Count\x12\x1e.kith.v1.CountFollowersRequest\x1a\x1f.kith.v1.CountFollowersResponse\"\n" +
@@ -2444,7 +2342,7 @@ func file_actors_feature_pages_pages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_pages_pages_proto_rawDescData
 }
 
-var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*OpenPageRequest)(nil),            // 0: kith.v1.OpenPageRequest
 	(*OpenPageResponse)(nil),           // 1: kith.v1.OpenPageResponse
@@ -2478,24 +2376,22 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*ShutPageResponse)(nil),           // 29: kith.v1.ShutPageResponse
 	(*ReviewFollowersRequest)(nil),     // 30: kith.v1.ReviewFollowersRequest
 	(*ReviewFollowersResponse)(nil),    // 31: kith.v1.ReviewFollowersResponse
-	(*IgnoredFollowersRequest)(nil),    // 32: kith.v1.IgnoredFollowersRequest
-	(*IgnoredFollowersResponse)(nil),   // 33: kith.v1.IgnoredFollowersResponse
-	(*ReviewFollowedRequest)(nil),      // 34: kith.v1.ReviewFollowedRequest
-	(*ReviewFollowedResponse)(nil),     // 35: kith.v1.ReviewFollowedResponse
-	(*CountFollowersRequest)(nil),      // 36: kith.v1.CountFollowersRequest
-	(*CountFollowersResponse)(nil),     // 37: kith.v1.CountFollowersResponse
-	(*FollowersCountedRequest)(nil),    // 38: kith.v1.FollowersCountedRequest
-	(*FollowersCountedResponse)(nil),   // 39: kith.v1.FollowersCountedResponse
-	(*PageOpened)(nil),                 // 40: kith.v1.PageOpened
-	(*FollowersChanged)(nil),           // 41: kith.v1.FollowersChanged
-	(*AskingFollower)(nil),             // 42: kith.v1.AskingFollower
-	(*PageDoor)(nil),                   // 43: kith.v1.PageDoor
-	(*PageShuts)(nil),                  // 44: kith.v1.PageShuts
-	(*Followed)(nil),                   // 45: kith.v1.Followed
-	(*Follows)(nil),                    // 46: kith.v1.Follows
+	(*ReviewFollowedRequest)(nil),      // 32: kith.v1.ReviewFollowedRequest
+	(*ReviewFollowedResponse)(nil),     // 33: kith.v1.ReviewFollowedResponse
+	(*CountFollowersRequest)(nil),      // 34: kith.v1.CountFollowersRequest
+	(*CountFollowersResponse)(nil),     // 35: kith.v1.CountFollowersResponse
+	(*FollowersCountedRequest)(nil),    // 36: kith.v1.FollowersCountedRequest
+	(*FollowersCountedResponse)(nil),   // 37: kith.v1.FollowersCountedResponse
+	(*PageOpened)(nil),                 // 38: kith.v1.PageOpened
+	(*FollowersChanged)(nil),           // 39: kith.v1.FollowersChanged
+	(*AskingFollower)(nil),             // 40: kith.v1.AskingFollower
+	(*PageDoor)(nil),                   // 41: kith.v1.PageDoor
+	(*PageShuts)(nil),                  // 42: kith.v1.PageShuts
+	(*Followed)(nil),                   // 43: kith.v1.Followed
+	(*Follows)(nil),                    // 44: kith.v1.Follows
 }
 var file_actors_feature_pages_pages_proto_depIdxs = []int32{
-	42, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
+	40, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
 	4,  // 3: kith.v1.Pages.Follow:input_type -> kith.v1.FollowRequest
@@ -2512,32 +2408,30 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	26, // 14: kith.v1.Pages.Lead:input_type -> kith.v1.LeadToPageRequest
 	28, // 15: kith.v1.Pages.Shut:input_type -> kith.v1.ShutPageRequest
 	30, // 16: kith.v1.Pages.ReviewFollowers:input_type -> kith.v1.ReviewFollowersRequest
-	32, // 17: kith.v1.Pages.Ignored:input_type -> kith.v1.IgnoredFollowersRequest
-	34, // 18: kith.v1.Pages.ReviewFollowed:input_type -> kith.v1.ReviewFollowedRequest
-	36, // 19: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
-	38, // 20: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
-	1,  // 21: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
-	3,  // 22: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
-	5,  // 23: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
-	7,  // 24: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
-	9,  // 25: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
-	11, // 26: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
-	13, // 27: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
-	15, // 28: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
-	17, // 29: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
-	19, // 30: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
-	21, // 31: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
-	25, // 32: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
-	23, // 33: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
-	27, // 34: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
-	29, // 35: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
-	31, // 36: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
-	33, // 37: kith.v1.Pages.Ignored:output_type -> kith.v1.IgnoredFollowersResponse
-	35, // 38: kith.v1.Pages.ReviewFollowed:output_type -> kith.v1.ReviewFollowedResponse
-	37, // 39: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
-	39, // 40: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
-	21, // [21:41] is the sub-list for method output_type
-	1,  // [1:21] is the sub-list for method input_type
+	32, // 17: kith.v1.Pages.ReviewFollowed:input_type -> kith.v1.ReviewFollowedRequest
+	34, // 18: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
+	36, // 19: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
+	1,  // 20: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
+	3,  // 21: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
+	5,  // 22: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
+	7,  // 23: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
+	9,  // 24: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
+	11, // 25: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
+	13, // 26: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
+	15, // 27: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
+	17, // 28: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
+	19, // 29: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
+	21, // 30: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
+	25, // 31: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
+	23, // 32: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
+	27, // 33: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
+	29, // 34: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
+	31, // 35: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
+	33, // 36: kith.v1.Pages.ReviewFollowed:output_type -> kith.v1.ReviewFollowedResponse
+	35, // 37: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
+	37, // 38: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
+	20, // [20:39] is the sub-list for method output_type
+	1,  // [1:20] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name
 	1,  // [1:1] is the sub-list for extension extendee
 	0,  // [0:1] is the sub-list for field type_name
@@ -2555,7 +2449,7 @@ func file_actors_feature_pages_pages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

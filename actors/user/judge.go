@@ -49,24 +49,6 @@ func Standing(v entity.Viewer, userID string) (*pb.PersonStandingResponse, error
 	return entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: userID})
 }
 
-// MinorsAmong returns those of some other people who are minors. If one of them cannot answer, the error
-// makes the kernel repeat the tell that has asked.
-func MinorsAmong(v entity.Viewer, people []string) (minors []string, err error) {
-	each := make([]*pb.PersonStandingRequest, len(people))
-	for i, id := range people {
-		each[i] = &pb.PersonStandingRequest{UserId: id}
-	}
-	for i, one := range entity.AskAll[*pb.PersonStandingResponse](v, each) {
-		if one.Err != nil {
-			return nil, entity.Errorf(entity.Overloaded, "somebody's age is not known just now: %s", one.Err)
-		}
-		if one.Reply.Minor {
-			minors = append(minors, people[i])
-		}
-	}
-	return minors, nil
-}
-
 // WithoutBlockers returns those of some members who say that they have not blocked the caller.
 func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) {
 	if len(members) == 0 {

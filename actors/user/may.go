@@ -200,11 +200,6 @@ func Approached(v entity.Viewer, other Other, act pb.Act) Approach {
 	}
 }
 
-// Ignores reports whether the user would hear nothing of somebody, if only those counted whom they have chosen.
-func Ignores(v entity.Viewer, id string, act pb.Act) bool {
-	return Approached(v, Other{Caller: PersonOf(v, id), Unchosen: true}, act) == Ignored
-}
-
 // Ordinarily reports whether somebody could do something if the user had neither blocked nor
 // excepted them. Whoever was blocked must not notice a difference to this.
 func Ordinarily(v entity.Viewer, other Other, act pb.Act) bool {

@@ -17,6 +17,7 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Command(declare),
 	entity.Query(get),
 	entity.Command(turn),
+	entity.Command(rejudge),
 
 	entity.Command(report),
 	entity.Command(doubt),
@@ -157,7 +158,7 @@ func set(tx *entity.Tx, age *pb.Age) {
 	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
-	wasMinor, corrects := user.Minor(tx), age.Corrected
+	corrects := age.Corrected
 	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected() || corrects, old.GetWasFrozen()
 	user.Ages.Put(tx, age)
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
@@ -166,7 +167,7 @@ func set(tx *entity.Tx, age *pb.Age) {
 		tx.CancelTold(nil, &pb.TurnAgeRequest{})
 	}
 	if old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, BecameMinor: !wasMinor && user.Minor(tx), PosedAsMinor: wasMinor && corrects && !user.Minor(tx)})
+		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: tightens(tx, old, age)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})

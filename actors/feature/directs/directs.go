@@ -3,8 +3,8 @@
 // conversation.
 //
 // directs.go opens conversations and keeps people out, requests.go has what a person can do about
-// a request, and what another one can do before it is accepted. minors.go ends what strangers have
-// begun with somebody who turns out to be a minor.
+// a request, and what another one can do before it is accepted. minors.go ends what a wrong age
+// has allowed.
 package directs
 
 import (
@@ -40,8 +40,9 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Before(answers[*pb.SetAutoDeleteRequest]),
 	entity.Before(answers[*pb.SetProtectedRequest]),
 
-	entity.After(becameMinor),
+	entity.After(ageChanged),
 	entity.Command(review),
+	entity.Before(rejudged),
 	entity.Command(wardOff),
 }}
 

@@ -7,33 +7,45 @@ import (
 	"kith/actors/user"
 )
 
-// reviewedAtOnce is the number of dialogs that one Step looks at. Each takes up to ten rows and a tell.
+// reviewedAtOnce is the number of dialogs that one Step looks at.
 const reviewedAtOnce = 100
 
-func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
-	if changed.BecameMinor {
+func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
+	if changed.Rejudged {
 		_, err = review(tx, &pb.ReviewDirectsRequest{})
 	}
 	return err
 }
 
-// review closes the conversations that the user has never answered, with people who could not begin one now.
+// review names the people with whom the user has a conversation.
 func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsResponse, error) {
 	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}
-	me := user.Accounts.Edit(tx).UserId
+	var people []string
 	dialogs, cursor := entity.TakePage(user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}), limit, func(k pb.DialogKey) uint64 { return k.Conversation })
 	for _, d := range dialogs {
-		if !d.Left && (d.Silent || d.Side == pb.Side_ASKED) && d.Peer != user.Erased && user.Ignores(tx, d.Peer, pb.Act_SEND_MESSAGE) {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(me, d.Peer)), &pb.WardOffRequest{UserId: me})
+		if d.Peer != "" && d.Peer != user.Erased {
+			people = append(people, d.Peer)
 		}
 	}
-	if cursor != "" {
+	if user.Rejudge(tx, tx.Self(), people); cursor != "" {
 		tx.Continue(&pb.ReviewDirectsRequest{Cursor: cursor})
 	}
 	return &pb.ReviewDirectsResponse{}, nil
+}
+
+// rejudged closes conversations that the user has never answered.
+func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+	account, _ := user.Accounts.Get(tx)
+	for _, id := range user.Unfit(tx, req, pb.Act_SEND_MESSAGE) {
+		number := tx.DirectNumber(account.GetUserId(), id)
+		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: number}); d.GetPeer() == id && !d.Left && (d.Silent || d.Side == pb.Side_ASKED) {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, number), &pb.WardOffRequest{UserId: account.UserId})
+		}
+	}
+	return nil
 }
 
 func wardOff(tx *entity.Tx, req *pb.WardOffRequest) (*pb.WardOffResponse, error) {

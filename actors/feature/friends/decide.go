@@ -78,11 +78,11 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if !known {
 		return nil
 	}
-	if erased.FriendSince != 0 || erased.AskedUntil != 0 {
-		for key, other := range sides.Scan(tx, nil) {
-			if key.User != req.User {
-				pair{Tx: tx}.tell(other.UserId, erased.UserId, pb.FriendChanged_NO_FRIEND, nil)
-			}
+	for key, other := range sides.Scan(tx, nil) {
+		if key.User != req.User && (erased.FriendSince != 0 || erased.AskedUntil != 0 || other.AskedUntil != 0) {
+			tx.Tell(entity.User(tx.Self().Tenant, other.UserId), &pb.FriendToldRequest{
+				UserId: other.UserId, OtherId: erased.UserId, State: pb.FriendChanged_NO_FRIEND, Erased: true,
+			})
 		}
 	}
 	sides.DeleteAll(tx, nil)
@@ -139,11 +139,12 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 		}
 		keep(tx, other.Number, req.Request)
 	default:
-		if !user.IsFriend(tx, other) && (!asked || request.Sent) {
+		ends := asked && (!request.Sent || req.Erased)
+		if !user.IsFriend(tx, other) && !ends {
 			return resp, nil
 		}
 		user.Friends.Delete(tx, key)
-		if asked && !request.Sent {
+		if ends {
 			drop(tx, other.Number)
 		}
 	}

@@ -31,6 +31,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.After(unblocked),
 	entity.After(ageChanged),
 	entity.Command(review),
+	entity.Before(rejudged),
 
 	entity.Command(decide),
 	entity.Command(told),

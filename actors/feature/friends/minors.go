@@ -1,8 +1,6 @@
 package friends
 
 import (
-	"slices"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -11,55 +9,47 @@ import (
 // An adult stranger cannot become the friend of a minor. This file ends what began while one of the two
 // had a wrong age.
 
-// reviewedAtOnce is the number of friends or requests that one Step looks at. Each takes a query and a tell.
+// reviewedAtOnce is the number of friends or requests that one Step looks at.
 const reviewedAtOnce = 100
 
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.BecameMinor || changed.PosedAsMinor {
-		tx.Continue(&pb.ReviewFriendsRequest{Posed: changed.PosedAsMinor})
+	if changed.Rejudged {
+		tx.Continue(&pb.ReviewFriendsRequest{})
 	}
 	return nil
 }
 
-// review looks at a page of the requests, and after the last one at the friends.
+// review names the people of a page of the requests, and after the last one the friends.
 func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsResponse, error) {
 	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}
 	var people []string
-	next := &pb.ReviewFriendsRequest{Posed: req.Posed, Friends: req.Friends}
+	next := &pb.ReviewFriendsRequest{Friends: req.Friends}
 	if req.Friends {
 		people, next.Cursor = user.TakePeople(user.Friends.ScanAfter(tx, nil, pb.FriendKey{User: after}), limit, func(k pb.FriendKey) uint64 { return k.User })
 	} else {
 		people, next.Cursor = user.TakePeople(pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: after}), limit, func(k pb.PendingFriendKey) uint64 { return k.User })
 		next.Friends = next.Cursor == ""
 	}
-	if people, err = unfit(tx, people, req.Posed); err != nil {
-		return nil, err
-	}
-	for _, id := range people {
-		other, why := user.PersonOf(tx, id), pb.DecideFriendRequest_REMOVE
-		if p, ok := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); ok && !p.Sent {
-			why = pb.DecideFriendRequest_DECLINE
-		}
-		part(tx, other, why)
-	}
+	user.Rejudge(tx, tx.Self(), people)
 	if next.Cursor != "" || !req.Friends {
 		tx.Continue(next)
 	}
 	return &pb.ReviewFriendsResponse{}, nil
 }
 
-// unfit returns those of some people with whom the user has to part: minors, if the user has posed as one,
-// and otherwise those whom the user has neither chosen nor asked.
-func unfit(tx *entity.Tx, people []string, posed bool) ([]string, error) {
-	if posed {
-		return user.MinorsAmong(tx, people)
-	}
-	return slices.DeleteFunc(people, func(id string) bool {
+// rejudged ends friendships and requests. A minor may ask anybody, if they know whom they ask.
+func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+	for _, id := range user.Unfit(tx, req, pb.Act_SEND_MESSAGE) {
 		other := user.PersonOf(tx, id)
-		p, _ := pending.Get(tx, pb.PendingFriendKey{User: other.Number})
-		return p.GetSent() || user.IsClose(tx, other)
-	}), nil
+		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {
+		case asked && !p.Sent:
+			part(tx, other, pb.DecideFriendRequest_DECLINE)
+		case asked && req.Posed, user.IsFriend(tx, other):
+			part(tx, other, pb.DecideFriendRequest_REMOVE)
+		}
+	}
+	return nil
 }

@@ -234,9 +234,22 @@ func inviterBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
 	return nil
 }
 
-func becameMinor(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.BecameMinor {
-		drop(tx, func(by string) bool { return user.Ignores(tx, by, pb.Act_INVITE) })
+// ageChanged names those who have invited the user. The invitations that the user has sent are found through
+// their other ties: a minor gets them only from friends, or from people whose age does not matter.
+func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if changed.Rejudged {
+		var people []string
+		for _, row := range received.Scan(tx, nil) {
+			people = append(people, row.By)
+		}
+		user.Rejudge(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))
+	}
+	return nil
+}
+
+func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+	if unfit := user.Unfit(tx, req, pb.Act_INVITE); len(unfit) > 0 {
+		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
 	}
 	return nil
 }

@@ -37,8 +37,8 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 
 	entity.After(ageChanged),
 	entity.Command(reviewFollowers),
-	entity.Query(ignored),
 	entity.Command(reviewFollowed),
+	entity.Before(rejudged),
 
 	entity.Command(count),
 	entity.Command(counted),

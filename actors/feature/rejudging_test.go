@@ -1,0 +1,172 @@
+package feature_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A tie is what one person begins with another. begin may be refused. It returns a function that
+// reports whether the tie stands.
+type tie struct {
+	name  string
+	begin func(s *server, from, to entity.Caller) (stands func() bool)
+}
+
+var ties = []tie{
+	{"unanswered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, false) }},
+	{"answered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, true) }},
+	{"friend request", func(s *server, from, to entity.Caller) func() bool {
+		s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		return func() bool {
+			return len(do[*pb.ListFriendRequestsResponse](s, to, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests) > 0
+		}
+	}},
+	{"accepted friendship", func(s *server, from, to entity.Caller) func() bool {
+		s.befriendIfHeard(from, to)
+		return func() bool { return len(s.friends(from))+len(s.friends(to)) > 0 }
+	}},
+	{"friendship by rule", func(s *server, from, to entity.Caller) func() bool {
+		s.try(to, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+		s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		return func() bool { return len(s.friends(from))+len(s.friends(to)) > 0 }
+	}},
+	{"follow", func(s *server, from, to entity.Caller) func() bool {
+		s.follow(from, to.User)
+		return func() bool { return slices.Contains(s.followers(to), from.User) }
+	}},
+	{"request to follow", func(s *server, from, to entity.Caller) func() bool {
+		s.follow(from, to.User)
+		return func() bool {
+			return len(do[*pb.ListFollowRequestsResponse](s, to, "Pages.Requests", &pb.ListFollowRequestsRequest{}).People) > 0
+		}
+	}},
+	{"invitation", func(s *server, from, to entity.Caller) func() bool {
+		group := s.club(from, to.User)
+		if _, refused := s.try(to, "Groups.Leave", &pb.LeaveRequest{ConversationId: group}); refused == nil {
+			s.invite(from, group, to.User) // Whoever has left is only invited.
+		}
+		return func() bool { return s.invitations(to) > 0 }
+	}},
+	{"group", func(s *server, from, to entity.Caller) func() bool {
+		group := s.club(from, to.User)
+		return func() bool {
+			_, refused := s.try(to, "Groups.Members", &pb.GroupMembersRequest{ConversationId: group})
+			return refused == nil
+		}
+	}},
+}
+
+func (s *server) befriendIfHeard(from, to entity.Caller) {
+	s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+	s.try(to, "Friends.Accept", &pb.AcceptFriendRequest{UserId: from.User})
+}
+
+func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() bool) {
+	chat := do[*pb.OpenDirectResponse](s, from, "Directs.Open", &pb.OpenDirectRequest{UserId: to.User}).ConversationId
+	if s.send(from, chat, "before"); answers {
+		s.try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: say("answer")})
+	}
+	return func() bool {
+		s.send(from, chat, "afterwards")
+		_, refused := s.try(to, "Messages.History", &pb.HistoryRequest{ConversationId: chat})
+		return refused == nil && slices.Contains(s.texts(to, chat), "afterwards")
+	}
+}
+
+// A correction is one cell of the table. The subject has said one age and has another.
+type correction struct {
+	said, is, other int
+	subjectBegins   bool
+	ground          string // "strangers"; "open": the receiver allows what they can; "friends": the beginner has asked for that first
+	tie             tie
+}
+
+func (c correction) posed() bool { return c.said < 18 && c.is >= 18 && c.other < 18 }
+
+// stands plays a case with two new people. The subject says an age, which is corrected if it is wrong.
+func (c correction) stands(s *server, name string, said int) bool {
+	date := func(years int) string { return s.Now().AddDate(-years, -6, 0).Format("2006-01-02") }
+	subject, _ := s.born("subject"+name, date(said))
+	other, _ := s.born("other"+name, date(c.other))
+	from, to := other, subject
+	if c.subjectBegins {
+		from, to = subject, other
+	}
+	switch c.ground {
+	case "open":
+		for _, act := range []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_FOLLOW, pb.Act_INVITE} {
+			s.try(to, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
+		}
+	case "friends":
+		s.befriendIfHeard(from, to)
+	}
+	stands := c.tie.begin(s, from, to)
+	if said != c.is {
+		do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: subject.User, BirthDate: date(c.is)})
+	}
+	return stands()
+}
+
+// mayStay lists what outlasts a correction, although the right age would have prevented it.
+func (c correction) mayStay() bool {
+	chosen := c.ground == "friends" || c.tie.name == "accepted friendship" // Then the friend may do what friends may.
+	return c.tie.name == "answered chat" || c.tie.name == "group" || chosen && !c.posed()
+}
+
+// mayEnd lists what a correction ends, although the right age would have allowed it.
+func (c correction) mayEnd() bool {
+	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said // Nobody is asked for their age: the minor can ask again.
+	return c.posed() || ofMinor && (c.tie.name == "friend request" || c.tie.name == "friendship by rule")
+}
+
+func TestACorrectedAgeLeavesWhatTheRightOneWouldHaveAllowed(t *testing.T) {
+	for _, ages := range [][2]int{{45, 17}, {45, 13}, {17, 13}, {15, 13}, {13, 17}, {15, 45}, {17, 45}} {
+		for _, tie := range ties {
+			s := withAges(t)
+			for i := range 12 {
+				c := correction{ages[0], ages[1], []int{14, 45}[i%2], i/2%2 == 0, []string{"strangers", "open", "friends"}[i/4], tie}
+				right, corrected := c.stands(s, fmt.Sprint("right", i), c.is), c.stands(s, fmt.Sprint("wrong", i), c.said)
+				uncorrected := c
+				uncorrected.is = c.said
+				if corrected && !right && !c.mayStay() ||
+					!corrected && right && !c.mayEnd() && uncorrected.stands(s, fmt.Sprint("left", i), c.said) { // What never began is not made up for.
+					t.Errorf("%d is corrected to %d, the other is %d, %s, the subject begins = %v: %s stands = %v, want %v",
+						c.said, c.is, c.other, c.ground, c.subjectBegins, tie.name, corrected, right)
+				}
+			}
+		}
+	}
+}
+
+func TestMinorsStopFollowingWhoHasPosedAsOne(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	ann, _ := s.born("ann", adult)
+	for _, c := range []entity.Caller{kim, ann} {
+		s.befriendIfHeard(eve, c)
+		s.follow(c, "eve")
+		do[*pb.RemoveFriendResponse](s, eve, "Friends.Remove", &pb.RemoveFriendRequest{UserId: c.User})
+	}
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	if got := s.followers(eve); !slices.Equal(got, []string{"ann"}) {
+		t.Errorf("eve has the followers %v, want only the adult", got)
+	}
+}
+
+func TestWhoComesOfAgeHasNotPosed(t *testing.T) {
+	s := withAges(t)
+	date := s.Now().AddDate(-18, 0, 1)
+	eve, _ := s.born("eve", date.Format("2006-01-02"))
+	kim, _ := s.born("kim", "2011-06-15")
+	s.befriendIfHeard(eve, kim)
+	s.after(date.AddDate(18, 0, 1).Sub(s.Now()))
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: date.Format("2006-01-02")})
+	if len(s.friends(kim)) != 1 {
+		t.Error("the friendship has ended")
+	}
+}
