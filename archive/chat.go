@@ -70,7 +70,9 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 		page, unread = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{
 			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
 		})
-		_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{after + 1}})
+		if events := page.GetEvents(); len(events) > 0 { // What protects a message also protects all later ones.
+			_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{max(events[0].Seq, events[len(events)-1].Seq)}})
+		}
 	})
 	protected = unlent != nil && entity.Public(unlent).Code == entity.Denied // There is no other reason for this code.
 	return page, protected, cmp.Or(err, damage(unread), damage(unlent))

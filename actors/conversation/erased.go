@@ -1,8 +1,6 @@
 package conversation
 
 import (
-	"slices"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -22,7 +20,7 @@ func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	}
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
 	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
-		info.ProtectedBy = slices.DeleteFunc(info.ProtectedBy, func(number uint32) bool { return number == m.Number })
+		Unwish(info, m.Number)
 	}
 	if Present.Has(tx, pb.PresentKey(key)) {
 		info.Members--

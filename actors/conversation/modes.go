@@ -8,18 +8,41 @@ import (
 	"kith/actors/pb"
 )
 
-// RequireLoose returns an error if the messages of this conversation must stay in it. What somebody
-// wishes after they were blocked does not bind the person who has blocked them.
-func RequireLoose(v entity.Viewer) error {
+// RequireLoose returns an error if the caller must leave a message in this conversation.
+func RequireLoose(v entity.Viewer, seq uint64) error {
+	if len(Of(v).GetProtectedBy()) > 0 && Binds(v, person(v, v.Caller()), seq) {
+		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
+	}
+	return nil
+}
+
+// Binds reports whether a wish for protection holds for a member and a message. In a direct conversation, the wish
+// of the other person holds only for somebody who has taken part and whose side has been open since it was made,
+// and not for what they had with an erased person of the same id.
+func Binds(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
-	if len(info.GetProtectedBy()) == 0 {
-		return nil
+	wishes := info.GetProtectedBy()
+	if len(wishes) == 0 || info.Type != pb.Conversation_DIRECT || m == nil || slices.Contains(wishes, m.Number) {
+		return len(wishes) > 0
 	}
-	if me := person(v, v.Caller()); info.Type == pb.Conversation_DIRECT && me != nil && !present(me) && !slices.Contains(info.ProtectedBy, me.Number) &&
-		info.ProtectedAt > (entity.Reach{Intervals: me.Readable}).Last(math.MaxUint64) {
-		return nil
+	if m.Number == info.Asked || m.Number == info.Silent {
+		return false
 	}
-	return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
+	if other := Peer(v, m); other != nil && succeeds(v, other) && (len(other.Readable) == 0 || seq < other.Readable[0].From) {
+		return false
+	}
+	heard := entity.Reach{Intervals: m.Readable}.Last(math.MaxUint64)
+	return present(m) || slices.ContainsFunc(info.WishedAt, func(at uint64) bool { return at <= heard })
+}
+
+// Unwish takes back the wish of a member, if they have one.
+func Unwish(info *pb.Conversation, number uint32) {
+	if i := slices.Index(info.ProtectedBy, number); i >= 0 {
+		info.ProtectedBy = slices.Delete(info.ProtectedBy, i, i+1)
+		if i < len(info.WishedAt) {
+			info.WishedAt = slices.Delete(info.WishedAt, i, i+1)
+		}
+	}
 }
 
 // SetDiscreet decides whether a member shows the others what they read here, and that they type.

@@ -142,10 +142,24 @@ func Introduce(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
 	}
 	Info.Put(tx, info)
-	if side == pb.Side_CLOSED && !present(m) {
+	if side == pb.Side_CLOSED && !present(m) || side == pb.Side_ASKED && present(m) { // For the latter, see Announce.
 		return nil
 	}
 	return Turn(tx, m, side, unwanted)
+}
+
+// Announce is for a Step that has sent a message. If it is the first of a request from somebody who has the id of
+// an erased person, the other one's dialog becomes that request. Until then it stays their old chat.
+func Announce(tx *entity.Tx) {
+	if info := Of(tx); info.Asked == 0 || info.Erased == 0 || tx.Head().Ordinal != info.AskedOrdinal+1 {
+		return
+	}
+	info := Info.Edit(tx)
+	if m, here := Member(tx, Name(tx, info.Asked)); here {
+		info.Turns++
+		Info.Put(tx, info)
+		tellSide(tx, info, m.UserId, Name(tx, peerOf(tx, m)), pb.Side_ASKED, false)
+	}
 }
 
 // Peer returns the other person in a direct conversation, or nil if this is not one.

@@ -248,3 +248,65 @@ func TestDeletingOrPinningAStrangersMessageAcceptsNoRequest(t *testing.T) {
 		t.Error("the request is accepted")
 	}
 }
+
+func TestASecondAccountMakesNobodyTheFaceOfAChannel(t *testing.T) {
+	s := newServer(t)
+	ann, eve, second := s.signUp("ann"), s.signUp("eve"), s.signUp("second")
+	s.openDirect(ann, eve)
+	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
+	s.invite(eve, channel, "ann")
+	s.enter(second, channel)
+	s.block(ann, eve)
+	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: channel, UserId: "second", Role: pb.Role_OWNER})
+	appoint := &pb.SetRoleRequest{ConversationId: channel, UserId: "ann", Role: pb.Role_OWNER}
+	if _, refused := s.try(second, "Groups.SetRole", appoint); refused == nil {
+		t.Fatal("a stranger has made ann its owner")
+	}
+	s.openDirect(ann, second)
+	do[*pb.SetRoleResponse](s, second, "Groups.SetRole", appoint)
+}
+
+func (s *server) protect(c entity.Caller, chat uint64, on bool) {
+	s.t.Helper()
+	do[*pb.SetProtectedResponse](s, c, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: chat, On: on})
+}
+
+func (s *server) forwards(c entity.Caller, chat, seq uint64) bool {
+	s.t.Helper()
+	_, refused := s.try(c, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{seq}, ToConversationId: s.openGroup(c)})
+	return refused == nil
+}
+
+func TestProtectionBindsNobodyWhoHasNotAnswered(t *testing.T) {
+	for _, rule := range []pb.Audience{pb.Audience_ACQUAINTED, pb.Audience_EVERYBODY} {
+		s := newServer(t)
+		ann, eve := s.signUp("ann"), s.signUp("eve")
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
+		chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
+		s.protect(eve, chat, true)
+		abuse := s.send(eve, chat, "abuse")
+		shown := func() bool {
+			all := do[*pb.ListDialogsResponse](s, ann, "Dialogs.List", &pb.ListDialogsRequest{Requests: true}).Dialogs
+			return slices.ContainsFunc(append(all, s.dialogs(ann)...), func(d *pb.DialogItem) bool { return d.Info.GetProtected() })
+		}
+		if !s.forwards(ann, chat, abuse) || shown() {
+			t.Errorf("%s: it is protected for ann, who has not answered", rule)
+		}
+		if s.send(ann, chat, "hello"); s.forwards(ann, chat, abuse) || !shown() {
+			t.Errorf("%s: it is not protected for ann, who has answered", rule)
+		}
+	}
+}
+
+func TestAWishBehindABlockDoesNotInheritTheTimeOfAnother(t *testing.T) {
+	s := newServer(t)
+	ann, eve := s.signUp("ann"), s.signUp("eve")
+	chat := s.openDirect(ann, eve)
+	threat := s.send(eve, chat, "a threat")
+	s.protect(ann, chat, true)
+	s.block(ann, eve)
+	s.protect(eve, chat, true)
+	if s.protect(ann, chat, false); !s.forwards(ann, chat, threat) {
+		t.Error("ann cannot forward the threat")
+	}
+}

@@ -132,3 +132,43 @@ func TestWhoDeclinesASuccessorKeepsTheOldChat(t *testing.T) {
 		t.Errorf("ann has %v after she has deleted that, too", got)
 	}
 }
+
+func TestASuccessorProtectsNothingFromBeforeTheirTime(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	chat := s.openDirect(ann, bob)
+	old := s.send(ann, chat, "mine")
+	s.succeed(bob)
+	s.openDirect(bob, ann)
+	s.protect(bob, chat, true)
+	if before, since := s.forwards(ann, chat, old), s.forwards(ann, chat, s.send(bob, chat, "new")); !before || since {
+		t.Errorf("ann forwards the old message: %v, the new one: %v; want only the old one", before, since)
+	}
+}
+
+func TestAFriendRequestEndsWithThePersonWhoWasAsked(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	do[*pb.AskFriendResponse](s, ann, "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
+	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	s.deleteAccount(bob)
+	if got := do[*pb.ListFriendRequestsResponse](s, ann, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests; len(got) > 0 {
+		t.Errorf("ann has the requests %v", got)
+	}
+}
+
+func TestTheOldChatStaysInItsListUntilASuccessorWrites(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	chat := s.openDirect(ann, bob)
+	s.send(ann, chat, "mine")
+	s.succeed(bob)
+	do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
+	if got := s.dialogs(ann); len(got) != 1 || got[0].Peer == "bob" {
+		t.Errorf("ann has the chats %v, want the old one", got)
+	}
+	s.send(bob, chat, "it is me")
+	if requests, _ := s.lists(ann, &pb.ListDialogsRequest{Requests: true}); len(requests) != 1 || len(s.dialogs(ann)) > 0 {
+		t.Errorf("ann has %d requests and the chats %v, want only a request", len(requests), s.dialogs(ann))
+	}
+}

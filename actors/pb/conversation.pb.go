@@ -609,8 +609,8 @@ type Conversation struct {
 	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
 	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
 	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
-	Silent        uint32 `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
-	ProtectedAt   uint64 `protobuf:"varint,23,opt,name=protected_at,json=protectedAt,proto3" json:"protected_at,omitempty"` // Seq of the event with which protected_by has last ceased to be empty.
+	Silent        uint32   `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
+	WishedAt      []uint64 `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"` // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,11 +799,11 @@ func (x *Conversation) GetSilent() uint32 {
 	return 0
 }
 
-func (x *Conversation) GetProtectedAt() uint64 {
+func (x *Conversation) GetWishedAt() []uint64 {
 	if x != nil {
-		return x.ProtectedAt
+		return x.WishedAt
 	}
-	return 0
+	return nil
 }
 
 // Permissions contains the lowest role that may perform each action. In a change,
@@ -1181,15 +1181,15 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x06erased\x18\x13 \x01(\rR\x06erased\x12\x17\n" +
 	"\apage_of\x18\x14 \x01(\tR\x06pageOf\x12\x16\n" +
 	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
-	"\x06silent\x18\x16 \x01(\rR\x06silent\x12!\n" +
-	"\fprotected_at\x18\x17 \x01(\x04R\vprotectedAt\"J\n" +
+	"\x06silent\x18\x16 \x01(\rR\x06silent\x12\x1b\n" +
+	"\twished_at\x18\x18 \x03(\x04R\bwishedAt\"J\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06DIRECT\x10\x01\x12\t\n" +
 	"\x05GROUP\x10\x02\x12\v\n" +
 	"\aCHANNEL\x10\x03\x12\b\n" +
-	"\x04PAGE\x10\x04:^\x9a\xb5\x18Z\b\x12\x1a<to know what the conversation is and what its members may do*\x12conversations/<id>0\x03@\x01X\x01\"\xa8\x01\n" +
+	"\x04PAGE\x10\x04:^\x9a\xb5\x18Z\b\x12\x1a<to know what the conversation is and what its members may do*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xa8\x01\n" +
 	"\vPermissions\x12!\n" +
 	"\x04send\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04send\x12%\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x06invite\x12.\n" +

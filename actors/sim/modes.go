@@ -10,46 +10,42 @@ import (
 
 // A privacy is what the oracle knows about the privacy settings of a conversation.
 type privacy struct {
-	discreet map[string]bool // by user id
-	wishes   map[string]bool // who wants a direct conversation to be protected, by user id
-	since    uint64          // the seq at which it has last become protected
-	secured  bool            // a group or a channel is protected
+	discreet map[string]bool   // by user id
+	wishes   map[string]uint64 // the seq since which somebody wants a direct conversation to be protected, by user id
+	secured  bool              // a group or a channel is protected
 }
 
 func newPrivacy() privacy {
-	return privacy{discreet: map[string]bool{}, wishes: map[string]bool{}}
+	return privacy{discreet: map[string]bool{}, wishes: map[string]uint64{}}
 }
 
 // protects learns that somebody wants a conversation to be protected, or no longer wants it.
 func (o *oracle) protects(t *talk, by string, seq uint64, e *pb.ProtectionChanged) {
-	if !t.protected() {
-		t.privacy.since = seq
-	}
-	if t.pair.people == nil {
+	switch {
+	case t.pair.people == nil:
 		t.privacy.secured = e.On
-	} else {
-		t.privacy.wishes[by] = e.On
+	case e.On:
+		t.privacy.wishes[by] = seq
+	default:
+		delete(t.privacy.wishes, by)
 	}
 	if t.protected() != e.Protected {
 		o.w.fail("%s: it is protected = %v, want %v", t.ref, e.Protected, t.protected())
 	}
 }
 
-func (t *talk) protected() bool {
-	for _, wants := range t.privacy.wishes {
-		if wants {
-			return true
-		}
-	}
-	return t.privacy.secured
-}
+func (t *talk) protected() bool { return len(t.privacy.wishes) > 0 || t.privacy.secured }
 
-// binds reports whether the protection holds for a user. It does not if it has begun behind their closed side.
+// binds reports whether the protection holds for a user. The wish of the other person does not if the user
+// has not answered them, or if it was made behind the user's closed side.
 func (t *talk) binds(user string) bool {
-	heard := slices.ContainsFunc(t.members[user], func(in interval) bool {
-		return in.through == 0 || in.from <= in.through && in.through >= t.privacy.since
+	if t.privacy.secured || t.privacy.wishes[user] != 0 {
+		return true
+	}
+	since := t.privacy.wishes[t.pair.other(user)]
+	return since != 0 && t.pair.waits != user && t.pair.silent != user && slices.ContainsFunc(t.members[user], func(in interval) bool {
+		return in.through == 0 || in.from <= in.through && in.through >= since
 	})
-	return t.protected() && (t.pair.people == nil || heard || t.privacy.wishes[user])
 }
 
 // hushed describes a signal that shows what somebody reads or types to or of a discreet person, or

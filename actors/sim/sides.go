@@ -19,6 +19,7 @@ import (
 type pair struct {
 	people   []string        // empty: there is no conversation yet
 	waits    string          // the one who has not accepted the other yet, or ""
+	silent   string          // the one who has not taken part yet, or ""
 	doors    map[string]shut // the last block or unblock, by user id
 	declined map[string]bool
 	hidden   map[string]bool // whose dialog was removed
@@ -104,6 +105,7 @@ func (o *oracle) opened(t *talk, me, other string, said *pb.ApproachDirectRespon
 	}
 	if t.pair.people == nil {
 		t.pair.people = []string{me, other}
+		t.pair.silent = other
 		t.join(me, 1)
 		if side != pb.Side_CLOSED {
 			t.join(other, 1)
@@ -114,6 +116,7 @@ func (o *oracle) opened(t *talk, me, other string, said *pb.ApproachDirectRespon
 		return
 	}
 	o.enter(t, me, pb.Side_SIDE_UNSPECIFIED)
+	t.answers(me)
 	if !t.present(other) && !(said.ByGroup && t.pair.declined[other]) {
 		o.enter(t, other, side)
 	}
@@ -133,12 +136,19 @@ func (o *oracle) enter(t *talk, user string, side pb.Side) {
 	if side == pb.Side_ASKED {
 		t.pair.waits = user
 	} else {
-		t.answers(user)
+		t.opens(user)
 	}
 }
 
 // answers applies what somebody does whom the other person may notice from then on.
 func (t *talk) answers(user string) {
+	if t.opens(user); t.present(user) && t.pair.silent == user {
+		t.pair.silent = ""
+	}
+}
+
+// opens ends a request to somebody who is there.
+func (t *talk) opens(user string) {
 	if t.present(user) && t.pair.other(user) != "" {
 		t.pair.declined[user] = false
 		if t.pair.waits == user {

@@ -132,6 +132,9 @@ func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 		return nil
 	}
 	me, here := conversation.Member(tx, tx.Caller().User)
+	if info.Asked != me.GetNumber() {
+		conversation.Announce(tx)
+	}
 	switch most := maxRequestMessages.Of(tx); {
 	case !here: // The server itself sends it.
 		return nil

@@ -84,7 +84,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
-	case conversation.HidesMembers(tx) && req.Role > them.Role && len(user.WithoutBlockers(tx, []*pb.Member{them})) == 0: // Everybody would see them.
+	case conversation.HidesMembers(tx) && req.Role > them.Role && !mayShow(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	if them.Role < pb.Role_ADMIN {
@@ -100,6 +100,15 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		tx.Emit(&pb.AdminsChanged{})
 	}
 	return &pb.SetRoleResponse{}, nil
+}
+
+// mayShow reports whether the caller may give a role to a subscriber, whom everybody then sees. Whoever was only
+// added has not chosen the channel, so they have to be somebody whom the caller could add.
+func mayShow(tx *entity.Tx, them *pb.Member) bool {
+	if id := []string{them.UserId}; tx.Caller().Key() == "" && len(conversation.TakingPart(tx, id)) == 0 {
+		return len(askAll(tx, id, nil)) > 0
+	}
+	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0
 }
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {

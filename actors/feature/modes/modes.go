@@ -4,8 +4,6 @@
 package modes
 
 import (
-	"slices"
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -42,9 +40,9 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 		return nil, err
 	}
 	info := conversation.Info.Edit(tx)
-	before := slices.Clone(info.ProtectedBy)
+	before := len(info.ProtectedBy)
 	if info.Type == pb.Conversation_DIRECT {
-		info.ProtectedBy = slices.DeleteFunc(info.ProtectedBy, func(number uint32) bool { return number == me.Number })
+		conversation.Unwish(info, me.Number)
 	} else {
 		if err := conversation.RequireRole(me, pb.Role_ADMIN, "change the "+conversation.Noun(info)+" settings"); err != nil {
 			return nil, err
@@ -55,11 +53,11 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 		info.ProtectedBy = append(info.ProtectedBy, me.Number)
 	}
 	resp := &pb.SetProtectedResponse{Protected: len(info.ProtectedBy) > 0}
-	if len(before) == len(info.ProtectedBy) {
+	if before == len(info.ProtectedBy) {
 		return resp, nil // Nothing changes, so there is no event.
 	}
-	if len(before) == 0 {
-		info.ProtectedAt = tx.Head().Seq + 1
+	if req.On && info.Type == pb.Conversation_DIRECT {
+		info.WishedAt = append(info.WishedAt, tx.Head().Seq+1)
 	}
 	conversation.Info.Put(tx, info)
 	tx.Emit(&pb.ProtectionChanged{On: req.On, Protected: resp.Protected})

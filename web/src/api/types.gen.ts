@@ -352,7 +352,8 @@ export interface Methods {
    * SetProtected decides whether a conversation is protected. The server then refuses to forward
    * its messages. Copies that were made before stay. In a group or a channel, admins may do this.
    * A direct conversation is protected while at least one of the two people wants it, and each of
-   * them can only take back their own wish.
+   * them can only take back their own wish. It does not bind somebody who has not answered yet, or who
+   * had blocked the caller before.
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
   /** Open returns the caller's own page, and creates it if it does not exist. */
@@ -1000,10 +1001,8 @@ export type DismissAgeReportsResponse = Record<string, never>;
  */
 export interface AgeChanged {
   band?: AgeBand;
-  /** They were not known to be one. What strangers have begun with them ends. */
-  became_minor?: boolean;
-  /** A correction says that they are an adult. They stop being a friend or a follower of minors. */
-  posed_as_minor?: boolean;
+  /** A stricter rule applies than was known. What the right age would have prevented ends. */
+  rejudged?: boolean;
 }
 
 /** A DoubtedPerson is somebody who may be too young. */
