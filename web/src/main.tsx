@@ -16,6 +16,7 @@ import { Lazy } from './look/lazy.tsx';
 import { closeSheet, Sheets } from './look/sheet.tsx';
 import { Strip, Toast } from './look/strip.tsx';
 import { Conversation } from './messages/conversation.tsx';
+import { wanting } from './people/follows.ts';
 import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';
 import './profiles/copy.ts';
@@ -47,7 +48,7 @@ function App() {
 
 function Rail() {
   const { at } = route.value;
-  const friends = asking().length;
+  const asked = asking().length + wanting.value.length;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
     <nav class="rail" aria-label="Kith">
@@ -55,7 +56,7 @@ function Rail() {
       <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}><Icon name="chats" /><span>{t.chats}</span>
         {unread.value > 0 && <span class="badge">{number(unread.value)}<span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
-        {friends > 0 && <span class="badge">{number(friends)}<span class="sr"> {t.requests}</span></span>}</a>
+        {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
       <span class="rest" />
       <a class="go" href={toSettings()} aria-current={here(at === 'settings')}><Icon name="settings" /><span>{t.settings}</span></a>
       <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}><PersonFace id={me.value} size={36} presence /></a>

@@ -26,7 +26,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   const out: ComponentChildren[] = [];
   const group = !d.peer;
   const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
-  const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value) : -1;
+  const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value && !m.body.revoked) : -1;
   for (let i = 0; i < rows.length;) {
     const first = rows[i]!;
     const before = rows[i - 1];

@@ -61,7 +61,7 @@ const Somebody = ({ id, children }: { id: string; children?: preact.ComponentChi
   </li>
 );
 
-const Wanting = () => (
+export const Wanting = () => (
   <Sheet title={say.wantToFollow}>
     <ul class="rows people scroll" onKeyDown={move}>
       {wanting.value.map(({ user_id = '' }) => (

@@ -17,11 +17,13 @@ import { Rows } from '../look/rows.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Portrait } from '../profiles/person.tsx';
 import { useFollowed, whetherThere } from '../profiles/presence.ts';
-import { go, route, toPerson } from '../route.ts';
-import { nameOf, person, type Person } from '../store/state.ts';
-import { language, t } from '../text/all.ts';
+import { go, route, toPerson, toSettings } from '../route.ts';
+import { me, nameOf, person, type Person } from '../store/state.ts';
+import { language, number, t } from '../text/all.ts';
 import { hasAll, wordsOf } from '../text/search.ts';
 import { contacts, newcomers } from './contacts.ts';
+import { Wanting } from './followers.tsx';
+import { wanting } from './follows.ts';
 import { allTags, friendOf, friends } from './friends.ts';
 import { asking } from './pending.ts';
 import { TagChips } from './tags.tsx';
@@ -57,7 +59,8 @@ function List({ who }: { who: string }) {
   useEffect(() => void meetPeople(), []);
   const requests = asking();
   const asked = useSignal(false);
-  const inRequests = asked.value && requests.length > 0;
+  const toFollow = wanting.value.length;
+  const inRequests = asked.value && requests.length + toFollow > 0;
   const words = wordsOf(sought.value);
   const known = [...new Set([...friends.value, ...contacts.value].map((p) => p.user_id!).concat(acquaintances.value))].map(person);
   const shown = known.filter((p) => !p.gone).filter(kinds[kind.value])
@@ -68,7 +71,7 @@ function List({ who }: { who: string }) {
       <header class="bar">
         {inRequests && <button class="icon back" aria-label={t.back} onClick={() => { asked.value = false; }}><Icon name="back" /></button>}
         <h1 class="grow">{inRequests ? t.requests : t.people}</h1>
-        {!inRequests && <Requests n={requests.length} show={() => { asked.value = true; }} />}
+        {!inRequests && <Requests n={requests.length + toFollow} show={() => { asked.value = true; }} />}
         <button class="icon" aria-label={say.addressBook} title={say.addressBook} onClick={() => void openAddressBook()}><Icon name="phone" /></button>
         <button class="icon" aria-label={say.findSomebody} onClick={find}><Icon name="plus" /></button>
       </header>
@@ -82,6 +85,7 @@ function List({ who }: { who: string }) {
         <ul class="dialogs scroll" {...oneStop}>
           {inRequests ? requests.map((r) => <li key={r.user_id}><Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || say.wantsFriend('')} /></li>)
             : shown.map((p) => <li key={p.user_id}><Row person={p} here={p.user_id === who} says={newcomers.value.has(p.user_id) ? say.hasJoined : undefined} /></li>)}
+          {inRequests && toFollow > 0 && <li><button class="archived" aria-haspopup="dialog" data-item tabIndex={-1} onClick={() => openSheet(Wanting)}><Icon name="people" />{say.wantToFollow}<span class="faint small">{number(toFollow)}</span></button></li>}
         </ul>
       ) : <div class="nothing grow"><Icon name="people" /><h2>{words.length ? t.nothingFound : say.nobodyOf[kind.value]}</h2><button class="button main" onClick={find}>{say.findSomebody}</button></div>}
     </section>
@@ -100,6 +104,7 @@ const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: 
 
 function One({ id }: { id: string }) {
   const p = person(id);
+  const own = id === me.value;
   const back = useRef<HTMLAnchorElement>(null);
   useEffect(() => { if (back.current!.checkVisibility()) back.current!.focus(); }, []); // On a phone the list is gone.
   const direct = directWith(id);
@@ -109,9 +114,10 @@ function One({ id }: { id: string }) {
       <header class="bar"><a class="icon up" ref={back} href="#/people" aria-label={t.back}><Icon name="back" /></a><h1 class="who cut grow" dir="auto">{nameOf(p)}</h1></header>
       <div class="scroll"><div class="page about">
         <aside class="seen"><div class="card"><Portrait person={p}>
-          {!p.gone && <button class="button main" disabled={!direct && !open.value} onClick={() => void openDirect(id, inCommon(id)[0]?.conversation_id)}><Icon name="chats" small />{direct || p.may_write ? t.message : say.sendRequest}</button>}
+          {own && <a class="button" href={toSettings('profile')}><Icon name="write" small />{t.changeProfile}</a>}
+          {!own && !p.gone && <button class="button main" disabled={!direct && !open.value} onClick={() => void openDirect(id, inCommon(id)[0]?.conversation_id)}><Icon name="chats" small />{direct || p.may_write ? t.message : say.sendRequest}</button>}
         </Portrait></div></aside>
-        {!p.gone && <div class="sheet"><Rows><Ways id={id} /></Rows><InCommon user={id} /></div>}
+        {!own && !p.gone && <div class="sheet"><Rows><Ways id={id} /></Rows><InCommon user={id} /></div>}
       </div></div>
     </section>
   );

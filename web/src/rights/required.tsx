@@ -44,15 +44,16 @@ export function Required() {
   useEffect(() => go(Promise.resolve()), []);
   const step = now.value;
   const runBy = step && 'runBy' in step && step.runBy && <p class="soft">{say.runBy} <bdi>{step.runBy}</bdi></p>;
+  const again = <button class="button main" onClick={() => go(Promise.resolve())}>{say.lookAgain}</button>;
   return (
     <>
-      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p>{runBy}</>}
+      {step?.is === 'BE_REINSTATED' && <><h1>{say.suspended}</h1><p class="soft" dir="auto">{step.reason}</p>{runBy}{again}</>}
       {step?.is === 'KEEP_ACCOUNT' && <>
         <h1>{say.accountEnds}</h1><p class="soft">{say.accountEndsSays(moment(step.until))}</p>
         <button class="button main" onClick={() => go(knock('Accounts.Keep', { request_id: `keep ${Date.now()}` }))}>{say.keepAccount}</button>
       </>}
       {step?.is === 'DECLARE_AGE' && <Age country={step.country} declare={(birth_date, country) => go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))} />}
-      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p>{runBy}<button class="button main" onClick={() => go(Promise.resolve())}>{say.lookAgain}</button></>}
+      {step?.is === 'HAVE_AGE_CHECKED' && <><h1>{say.frozen}</h1><p class="soft">{say.frozenSays(moment(step.until))}</p>{runBy}{again}</>}
       {step?.is === 'BE_OLDER' && <><h1>{say.tooYoung}</h1><p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p>{runBy}</>}
       {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>

@@ -9,7 +9,7 @@ export const en = {
   whereYouLive: 'Where do you live?',
   runBy: 'If this is a mistake, ask whoever runs this server:',
   frozen: 'Your age is being checked',
-  frozenSays: (when: string) => `People who know you say that you are too young for this server. Whoever runs it decides. If they do not, you can go on then: ${when}.`,
+  frozenSays: (when: string) => `People who know you say that you are too young for this server. Whoever runs it will check your age. Without a decision, your account opens again by itself: ${when}.`,
   lookAgain: 'Look again',
   birthDate: 'Date of birth',
   tooYoung: 'You are too young for this server',
