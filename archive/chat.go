@@ -70,8 +70,9 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 		page, unread = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{
 			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
 		})
-		if events := page.GetEvents(); len(events) > 0 { // What protects a message also protects all later ones.
-			_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{max(events[0].Seq, events[len(events)-1].Seq)}})
+		if events := page.GetEvents(); len(events) > 0 {
+			// Protection is checked first, and for the latest message. There is no message 0, so nothing else is checked.
+			_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{0, max(events[0].Seq, events[len(events)-1].Seq)}})
 		}
 	})
 	protected = unlent != nil && entity.Public(unlent).Code == entity.Denied // There is no other reason for this code.

@@ -8,7 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// RequireLoose returns an error if the caller must leave a message in this conversation.
+// RequireLoose returns an error if the caller must leave a message in this conversation. What holds for a
+// message also holds for all later ones.
 func RequireLoose(v entity.Viewer, seq uint64) error {
 	if len(Of(v).GetProtectedBy()) > 0 && Binds(v, person(v, v.Caller()), seq) {
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")

@@ -106,6 +106,9 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
+	if err := conversation.RequireLoose(v, slices.Max(append([]uint64{0}, req.Seqs...))); err != nil {
+		return nil, err
+	}
 	switch most := maxForwards.Of(v); {
 	case len(req.Seqs) == 0:
 		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the messages to forward")
@@ -114,9 +117,6 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	}
 	lent, reach := &pb.LendResponse{}, v.Reach(v.Caller())
 	for _, seq := range req.Seqs {
-		if err := conversation.RequireLoose(v, seq); err != nil {
-			return nil, err
-		}
 		message, err := copyOf(v, seq, reach)
 		if err != nil {
 			return nil, err
