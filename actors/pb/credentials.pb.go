@@ -159,7 +159,8 @@ func (x *ListCredentialsResponse) GetFormer() []*FormerItem {
 	return nil
 }
 
-// A FormerItem is an address or a number that was replaced or removed, and can undo that with SignIn.Finish.
+// A FormerItem is an address, a number or another service that was replaced or removed, and can undo that with
+// SignIn.Finish.
 type FormerItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Way    Credential_Way         `protobuf:"varint,1,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
@@ -168,7 +169,7 @@ type FormerItem struct {
 	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	// Ask whether it was them. The device that has made the change asks some hours later, as for a reminder.
 	Warn bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
-	// The account still has the address or the number. The change is a second password, where there was none.
+	// The account still has it. The change is a second password, where there was none.
 	SecondPassword bool `protobuf:"varint,6,opt,name=second_password,json=secondPassword,proto3" json:"second_password,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -637,11 +637,12 @@ func (x *NameHolderRequest) GetName() string {
 }
 
 type NameHolderResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Reserved      bool                   `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	BarredUntil   int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"`     // Unix milliseconds; 0: it is not barred.
-	FormerUserId  string                 `protobuf:"bytes,4,opt,name=former_user_id,json=formerUserId,proto3" json:"former_user_id,omitempty"` // Of the accounts that it has left lately, the first. It may be back there.
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	UserId      string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Reserved    bool                   `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	BarredUntil int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"` // Unix milliseconds; 0: it is not barred.
+	// The accounts that it has left lately, in the order in which they got it. It may be back in one of them.
+	FormerUserIds []string `protobuf:"bytes,4,rep,name=former_user_ids,json=formerUserIds,proto3" json:"former_user_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -697,11 +698,11 @@ func (x *NameHolderResponse) GetBarredUntil() int64 {
 	return 0
 }
 
-func (x *NameHolderResponse) GetFormerUserId() string {
+func (x *NameHolderResponse) GetFormerUserIds() []string {
 	if x != nil {
-		return x.FormerUserId
+		return x.FormerUserIds
 	}
-	return ""
+	return nil
 }
 
 type HoldNameRequest struct {
@@ -899,7 +900,8 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 type LeaveNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: it cannot any more.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds; 0: it cannot any more.
+	AddedAt       int64                  `protobuf:"varint,3,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // As in FormerHolder.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +946,13 @@ func (x *LeaveNameRequest) GetUserId() string {
 func (x *LeaveNameRequest) GetUntil() int64 {
 	if x != nil {
 		return x.Until
+	}
+	return 0
+}
+
+func (x *LeaveNameRequest) GetAddedAt() int64 {
+	if x != nil {
+		return x.AddedAt
 	}
 	return 0
 }
@@ -2420,7 +2429,8 @@ func (x *CredentialHolder) GetReservedUntil() int64 {
 type FormerHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds.
+	AddedAt       int64                  `protobuf:"varint,3,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the name first came to their account.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2465,6 +2475,13 @@ func (x *FormerHolder) GetUserId() string {
 func (x *FormerHolder) GetUntil() int64 {
 	if x != nil {
 		return x.Until
+	}
+	return 0
+}
+
+func (x *FormerHolder) GetAddedAt() int64 {
+	if x != nil {
+		return x.AddedAt
 	}
 	return 0
 }
@@ -2655,6 +2672,59 @@ func (x *KnownDevice) GetNumberConfirmedAt() int64 {
 	return 0
 }
 
+// A BegunWait is that of a device after an unusual sign-in. It stays when the device is signed out.
+type BegunWait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds, like the other.
+	KeptUntil     int64                  `protobuf:"varint,2,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BegunWait) Reset() {
+	*x = BegunWait{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BegunWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BegunWait) ProtoMessage() {}
+
+func (x *BegunWait) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BegunWait.ProtoReflect.Descriptor instead.
+func (*BegunWait) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *BegunWait) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+func (x *BegunWait) GetKeptUntil() int64 {
+	if x != nil {
+		return x.KeptUntil
+	}
+	return 0
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2666,7 +2736,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2678,7 +2748,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2691,7 +2761,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2708,8 +2778,8 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
-// A FormerName is an address or a number that was replaced or removed, or that a new second password has
-// made useless. Its key is the id of the credential.
+// A FormerName is an address, a number or another service that was replaced or removed, or that a new second
+// password has made useless. Its key is the id of the credential.
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -2725,7 +2795,7 @@ type FormerName struct {
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2737,7 +2807,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2750,7 +2820,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -2813,7 +2883,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2895,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2908,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -2870,7 +2940,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +2952,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,12 +3074,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x17WithdrawAttemptResponse\x12\x16\n" +
 	"\x06others\x18\x01 \x01(\rR\x06others\"'\n" +
 	"\x11NameHolderRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x92\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x94\x01\n" +
 	"\x12NameHolderResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\bR\breserved\x12!\n" +
-	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\x12$\n" +
-	"\x0eformer_user_id\x18\x04 \x01(\tR\fformerUserId\"[\n" +
+	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\x12&\n" +
+	"\x0fformer_user_ids\x18\x04 \x03(\tR\rformerUserIds\"[\n" +
 	"\x0fHoldNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
@@ -3019,10 +3089,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
-	"\x13ReleaseNameResponse\"A\n" +
+	"\x13ReleaseNameResponse\"\\\n" +
 	"\x10LeaveNameRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\"\x13\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x19\n" +
+	"\badded_at\x18\x03 \x01(\x03R\aaddedAt\"\x13\n" +
 	"\x11LeaveNameResponse\"&\n" +
 	"\x0eBarNameRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
@@ -3113,10 +3184,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tlong_code\x18\a \x01(\bR\blongCode:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x7f\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x9a\x01\n" +
 	"\fFormerHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\xa0\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x19\n" +
+	"\badded_at\x18\x03 \x01(\x03R\aaddedAt:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\xa0\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
@@ -3137,7 +3209,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\x84\x01\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xbb\x01\n" +
+	"\tBegunWait\x12\x17\n" +
+	"\aends_at\x18\x01 \x01(\x03R\x06endsAt\x12\x1d\n" +
+	"\n" +
+	"kept_until\x18\x02 \x01(\x03R\tkeptUntil:v\x9a\xb5\x18r\b\x9b\x02\x1aFto keep a stolen device from making their new one wait again and again*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01r\n" +
+	"kept_until\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xe8\x02\n" +
@@ -3202,7 +3279,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                  // 1: kith.v1.Proved
@@ -3253,36 +3330,37 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*FormerHolder)(nil),            // 46: kith.v1.FormerHolder
 	(*BarredName)(nil),              // 47: kith.v1.BarredName
 	(*KnownDevice)(nil),             // 48: kith.v1.KnownDevice
-	(*UsedProof)(nil),               // 49: kith.v1.UsedProof
-	(*FormerName)(nil),              // 50: kith.v1.FormerName
-	(*NewNumber)(nil),               // 51: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),        // 52: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 53: kith.v1.Credential
-	(Credential_Way)(0),             // 54: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 55: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 56: kith.v1.SecurityEntry
+	(*BegunWait)(nil),               // 49: kith.v1.BegunWait
+	(*UsedProof)(nil),               // 50: kith.v1.UsedProof
+	(*FormerName)(nil),              // 51: kith.v1.FormerName
+	(*NewNumber)(nil),               // 52: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 53: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 54: kith.v1.Credential
+	(Credential_Way)(0),             // 55: kith.v1.Credential.Way
+	(*SecondFactor)(nil),            // 56: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 57: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	53, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	54, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	54, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	53, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	50, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
-	53, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	55, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	54, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	51, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
+	54, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 7: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 8: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
 	24, // 9: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	55, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	56, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 12: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	52, // 14: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	56, // 15: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	53, // 14: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	57, // 15: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	24, // 16: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	56, // 17: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	53, // 18: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
-	53, // 19: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	57, // 17: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	54, // 18: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	54, // 19: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
 	3,  // 20: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 21: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 22: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
@@ -3344,7 +3422,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   52,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

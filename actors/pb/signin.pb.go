@@ -889,13 +889,16 @@ type FinishSignInRequest struct {
 	SignUp    bool   `protobuf:"varint,4,opt,name=sign_up,json=signUp,proto3" json:"sign_up,omitempty"`
 	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
 	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// The answers to `former`. With undo the address or the number comes back to the account that it has left.
-	// Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
+	// The answers to `former`. With undo the address, the number or the other service comes back to the account
+	// that it has left. Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
 	// password is still asked for if it was a week older. A deletion that waits is taken back.
 	Undo   bool `protobuf:"varint,7,opt,name=undo,proto3" json:"undo,omitempty"`
-	NoUndo bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"`
-	// With undo, for an app that is signed in: its user. A proof that leads to another account is then refused.
-	UserId        string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	NoUndo bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"` // With both, it undoes only in the account that has it now.
+	// With undo, for an app that is signed in: its user. A proof that does not lead to them is then refused.
+	UserId string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	// With undo: the added_at of one of UndoOffer.accounts. Without this and user_id, the account is the one that got
+	// the name first.
+	AddedAt       int64 `protobuf:"varint,10,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -991,6 +994,13 @@ func (x *FinishSignInRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *FinishSignInRequest) GetAddedAt() int64 {
+	if x != nil {
+		return x.AddedAt
+	}
+	return 0
 }
 
 type FinishSignInResponse struct {
@@ -1114,7 +1124,7 @@ type FinishSignInResponse_Link struct {
 }
 
 type FinishSignInResponse_Former struct {
-	// The address or the number has left an account in the last days. Repeat the call with undo or no_undo.
+	// What was proved has left an account in the last days. Repeat the call with undo or no_undo.
 	Former *UndoOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
 }
 
@@ -1128,7 +1138,7 @@ func (*FinishSignInResponse_Former) isFinishSignInResponse_Next() {}
 
 type UndoOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	LeftAt        int64                  `protobuf:"varint,1,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`                   // Unix milliseconds.
+	Accounts      []*UndoOffer_Account   `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`                              // Those in which it can undo a change, by added_at. Later ones may be a thief's.
 	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. no_undo opens that instead of a new one, and undo takes it from there.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1164,11 +1174,11 @@ func (*UndoOffer) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *UndoOffer) GetLeftAt() int64 {
+func (x *UndoOffer) GetAccounts() []*UndoOffer_Account {
 	if x != nil {
-		return x.LeftAt
+		return x.Accounts
 	}
-	return 0
+	return nil
 }
 
 func (x *UndoOffer) GetOtherAccount() bool {
@@ -1480,6 +1490,58 @@ func (x *RefreshResponse) GetTokens() *Tokens {
 	return nil
 }
 
+type UndoOffer_Account struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AddedAt       int64                  `protobuf:"varint,1,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the name first came there, in Unix milliseconds.
+	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoOffer_Account) Reset() {
+	*x = UndoOffer_Account{}
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoOffer_Account) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoOffer_Account) ProtoMessage() {}
+
+func (x *UndoOffer_Account) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoOffer_Account.ProtoReflect.Descriptor instead.
+func (*UndoOffer_Account) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16, 0}
+}
+
+func (x *UndoOffer_Account) GetAddedAt() int64 {
+	if x != nil {
+		return x.AddedAt
+	}
+	return 0
+}
+
+func (x *UndoOffer_Account) GetLeftAt() int64 {
+	if x != nil {
+		return x.LeftAt
+	}
+	return 0
+}
+
 var File_actors_feature_signin_signin_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_signin_proto_rawDesc = "" +
@@ -1543,7 +1605,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x0eUseLinkRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"/\n" +
 	"\x0fUseLinkResponse\x12\x1c\n" +
-	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xa4\x02\n" +
+	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xbf\x02\n" +
 	"\x13FinishSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12$\n" +
 	"\x05proof\x18\x02 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x16\n" +
@@ -1554,7 +1616,9 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04undo\x18\a \x01(\bR\x04undo\x12\x17\n" +
 	"\ano_undo\x18\b \x01(\bR\x06noUndo\x12\x17\n" +
-	"\auser_id\x18\t \x01(\tR\x06userId\"\xff\x01\n" +
+	"\auser_id\x18\t \x01(\tR\x06userId\x12\x19\n" +
+	"\badded_at\x18\n" +
+	" \x01(\x03R\aaddedAt\"\xff\x01\n" +
 	"\x14FinishSignInResponse\x12)\n" +
 	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensH\x00R\x06tokens\x12<\n" +
 	"\rsecond_factor\x18\x02 \x01(\v2\x15.kith.v1.SecondFactorH\x00R\fsecondFactor\x12\x14\n" +
@@ -1562,10 +1626,13 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x06former\x18\x06 \x01(\v2\x12.kith.v1.UndoOfferH\x00R\x06former\x12\x18\n" +
 	"\acreated\x18\x04 \x01(\bR\acreated\x12\x18\n" +
 	"\adormant\x18\x05 \x01(\bR\adormantB\x06\n" +
-	"\x04next\"I\n" +
-	"\tUndoOffer\x12\x17\n" +
-	"\aleft_at\x18\x01 \x01(\x03R\x06leftAt\x12#\n" +
-	"\rother_account\x18\x02 \x01(\bR\fotherAccount\"\x9f\x01\n" +
+	"\x04next\"\xa7\x01\n" +
+	"\tUndoOffer\x126\n" +
+	"\baccounts\x18\x01 \x03(\v2\x1a.kith.v1.UndoOffer.AccountR\baccounts\x12#\n" +
+	"\rother_account\x18\x02 \x01(\bR\fotherAccount\x1a=\n" +
+	"\aAccount\x12\x19\n" +
+	"\badded_at\x18\x01 \x01(\x03R\aaddedAt\x12\x17\n" +
+	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\"\x9f\x01\n" +
 	"\fSecondFactor\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\tR\x06ticket\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12\x1a\n" +
@@ -1618,7 +1685,7 @@ func file_actors_feature_signin_signin_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_signin_proto_rawDescData
 }
 
-var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*Installation)(nil),         // 0: kith.v1.Installation
 	(*Proof)(nil),                // 1: kith.v1.Proof
@@ -1642,6 +1709,7 @@ var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*ResetSignInResponse)(nil),  // 19: kith.v1.ResetSignInResponse
 	(*RefreshRequest)(nil),       // 20: kith.v1.RefreshRequest
 	(*RefreshResponse)(nil),      // 21: kith.v1.RefreshResponse
+	(*UndoOffer_Account)(nil),    // 22: kith.v1.UndoOffer.Account
 }
 var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	5,  // 0: kith.v1.SignInWaysResponse.providers:type_name -> kith.v1.ProviderItem
@@ -1654,30 +1722,31 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	2,  // 7: kith.v1.FinishSignInResponse.tokens:type_name -> kith.v1.Tokens
 	17, // 8: kith.v1.FinishSignInResponse.second_factor:type_name -> kith.v1.SecondFactor
 	16, // 9: kith.v1.FinishSignInResponse.former:type_name -> kith.v1.UndoOffer
-	0,  // 10: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
-	0,  // 11: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
-	2,  // 12: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens
-	3,  // 13: kith.v1.SignIn.Ways:input_type -> kith.v1.SignInWaysRequest
-	6,  // 14: kith.v1.SignIn.SendCode:input_type -> kith.v1.SendCodeRequest
-	8,  // 15: kith.v1.SignIn.UsePasskey:input_type -> kith.v1.UsePasskeyRequest
-	10, // 16: kith.v1.SignIn.UseProvider:input_type -> kith.v1.UseProviderRequest
-	12, // 17: kith.v1.SignIn.UseLink:input_type -> kith.v1.UseLinkRequest
-	14, // 18: kith.v1.SignIn.Finish:input_type -> kith.v1.FinishSignInRequest
-	18, // 19: kith.v1.SignIn.Reset:input_type -> kith.v1.ResetSignInRequest
-	20, // 20: kith.v1.SignIn.Refresh:input_type -> kith.v1.RefreshRequest
-	4,  // 21: kith.v1.SignIn.Ways:output_type -> kith.v1.SignInWaysResponse
-	7,  // 22: kith.v1.SignIn.SendCode:output_type -> kith.v1.SendCodeResponse
-	9,  // 23: kith.v1.SignIn.UsePasskey:output_type -> kith.v1.UsePasskeyResponse
-	11, // 24: kith.v1.SignIn.UseProvider:output_type -> kith.v1.UseProviderResponse
-	13, // 25: kith.v1.SignIn.UseLink:output_type -> kith.v1.UseLinkResponse
-	15, // 26: kith.v1.SignIn.Finish:output_type -> kith.v1.FinishSignInResponse
-	19, // 27: kith.v1.SignIn.Reset:output_type -> kith.v1.ResetSignInResponse
-	21, // 28: kith.v1.SignIn.Refresh:output_type -> kith.v1.RefreshResponse
-	21, // [21:29] is the sub-list for method output_type
-	13, // [13:21] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	22, // 10: kith.v1.UndoOffer.accounts:type_name -> kith.v1.UndoOffer.Account
+	0,  // 11: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
+	0,  // 12: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
+	2,  // 13: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens
+	3,  // 14: kith.v1.SignIn.Ways:input_type -> kith.v1.SignInWaysRequest
+	6,  // 15: kith.v1.SignIn.SendCode:input_type -> kith.v1.SendCodeRequest
+	8,  // 16: kith.v1.SignIn.UsePasskey:input_type -> kith.v1.UsePasskeyRequest
+	10, // 17: kith.v1.SignIn.UseProvider:input_type -> kith.v1.UseProviderRequest
+	12, // 18: kith.v1.SignIn.UseLink:input_type -> kith.v1.UseLinkRequest
+	14, // 19: kith.v1.SignIn.Finish:input_type -> kith.v1.FinishSignInRequest
+	18, // 20: kith.v1.SignIn.Reset:input_type -> kith.v1.ResetSignInRequest
+	20, // 21: kith.v1.SignIn.Refresh:input_type -> kith.v1.RefreshRequest
+	4,  // 22: kith.v1.SignIn.Ways:output_type -> kith.v1.SignInWaysResponse
+	7,  // 23: kith.v1.SignIn.SendCode:output_type -> kith.v1.SendCodeResponse
+	9,  // 24: kith.v1.SignIn.UsePasskey:output_type -> kith.v1.UsePasskeyResponse
+	11, // 25: kith.v1.SignIn.UseProvider:output_type -> kith.v1.UseProviderResponse
+	13, // 26: kith.v1.SignIn.UseLink:output_type -> kith.v1.UseLinkResponse
+	15, // 27: kith.v1.SignIn.Finish:output_type -> kith.v1.FinishSignInResponse
+	19, // 28: kith.v1.SignIn.Reset:output_type -> kith.v1.ResetSignInResponse
+	21, // 29: kith.v1.SignIn.Refresh:output_type -> kith.v1.RefreshResponse
+	22, // [22:30] is the sub-list for method output_type
+	14, // [14:22] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_signin_proto_init() }
@@ -1698,7 +1767,7 @@ func file_actors_feature_signin_signin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_signin_proto_rawDesc), len(file_actors_feature_signin_signin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,8 +19,8 @@ import (
 // An account is what a name leads to. Without a user it leads nowhere.
 type account struct {
 	user   string
-	stale  string // the user who has given the name up, if it does not know that yet
-	former string // the user whose account it may be able to bring back
+	stale  string   // the user who has given the name up, if it does not know that yet
+	former []string // the users whose accounts it may be able to bring back
 	// barred says why the name cannot go to another account now, if it cannot.
 	barred error
 	*pb.LookAtLoginResponse
@@ -42,7 +42,7 @@ func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	if err != nil {
 		return account{}, err
 	}
-	defer func() { found.former = holder.FormerUserId }()
+	defer func() { found.former = holder.FormerUserIds }()
 	switch at, err := v.look(holder.UserId); {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
@@ -56,25 +56,60 @@ func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	return account{stale: holder.UserId}, nil
 }
 
-// lookBack is lookUp for a name that was proved. It also returns the row with which the name can undo a
-// change of at.former, or nil. If that user is kept out, the name is barred like their others.
-func (v *visit) lookBack(c *pb.Credential) (account, *pb.FormerName, error) {
-	at, err := v.lookUp(c)
-	if err != nil || at.former == "" {
+// A wayBack is the row with which a name can undo a change of a user's account.
+type wayBack struct {
+	user string
+	*pb.FormerName
+}
+
+// lookBack is lookUp for a name that was proved. It also returns its ways back, to the account that got it first
+// and then to later ones. If one of these users is kept out, the name is barred like their others.
+func (v *visit) lookBack(c *pb.Credential) (at account, ways []wayBack, err error) {
+	if at, err = v.lookUp(c); err != nil {
 		return at, nil, err
 	}
-	left, err := v.look(at.former)
-	i := slices.IndexFunc(left.GetFormer(), func(f *pb.FormerName) bool { return f.Credential.Name == c.Name })
-	switch {
-	case left.GetErased() && at.user == "" && at.barred == nil:
-		at.barred = errBeingDeleted()
-	case left.GetKeptOut() && at.user == "" && at.former != v.Caller.User:
-		at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
+	for _, id := range at.former {
+		left, err := v.look(id)
+		switch {
+		case err != nil:
+			return at, nil, err
+		case left.Erased && at.user == "" && at.barred == nil:
+			at.barred = errBeingDeleted()
+		case left.KeptOut && at.user == "" && id != v.Caller.User:
+			at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
+		}
+		if i := slices.IndexFunc(left.Former, func(f *pb.FormerName) bool { return f.Credential.Name == c.Name }); i >= 0 {
+			ways = append(ways, wayBack{id, left.Former[i]})
+		}
 	}
-	if i < 0 {
-		return at, nil, err
+	return at, ways, nil
+}
+
+// chosen returns the user in whose account a request wants to undo a change; empty: there is none. Unless it
+// says which, that is the account that got the name first. So a repeat does not go on to the next one.
+func (a account) chosen(req *pb.FinishSignInRequest, c *pb.Credential, ways []wayBack) string {
+	held := pb.FindCredential(a.GetCredentials(), c.Way, c.Name)
+	for _, w := range ways {
+		var fits bool
+		switch since := w.Credential.AddedAt; {
+		case req.UserId != "":
+			fits = w.user == req.UserId
+		case req.AddedAt != 0:
+			fits = since == req.AddedAt
+		case req.NoUndo:
+			fits = w.user == a.user
+		default:
+			fits = held == nil || since <= held.AddedAt
+		}
+		if fits && req.Undo {
+			return w.user
+		}
 	}
-	return at, left.Former[i], nil
+	return ""
+}
+
+func errOtherAccount() error {
+	return entity.Errorf(entity.Conflict, "this belongs to another account")
 }
 
 func errBeingDeleted() error {
@@ -104,7 +139,7 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 		return nil, err
 	}
 	if req.Undo && req.UserId != "" && in.user != req.UserId {
-		return nil, entity.Errorf(entity.Conflict, "this belongs to another account")
+		return nil, errOtherAccount()
 	}
 	if in.offer != nil {
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
@@ -159,14 +194,21 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 		return in, err
 	}
 	c := in.first.Credential
-	at, former, err := v.lookBack(c)
+	at, ways, err := v.lookBack(c)
+	back := at.chosen(req, c, ways)
 	switch in.user = at.user; {
-	case former != nil && req.Undo:
-		return entry{user: at.former, first: in.first, undo: true, replaces: cmp.Or(at.user, at.stale)}, nil
-	case former != nil && !req.NoUndo && at.user != at.former:
-		return entry{offer: &pb.UndoOffer{LeftAt: former.LeftAt, OtherAccount: at.user != ""}}, nil
+	case back != "":
+		return entry{user: back, first: in.first, undo: true, replaces: cmp.Or(at.user, at.stale)}, nil
+	case !req.Undo && !req.NoUndo && slices.ContainsFunc(ways, func(w wayBack) bool { return w.user != at.user }):
+		offer := &pb.UndoOffer{OtherAccount: at.user != ""}
+		for _, w := range ways {
+			offer.Accounts = append(offer.Accounts, &pb.UndoOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
+		}
+		return entry{offer: offer}, nil
 	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
 		return in, err
+	case req.Undo && req.UserId != "" && len(ways) > 0:
+		return in, errOtherAccount()
 	case req.Undo:
 		return in, entity.Errorf(entity.Expired, "this cannot undo a change of any account")
 	case at.barred != nil:

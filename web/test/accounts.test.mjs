@@ -233,6 +233,46 @@ withAccounts('an account with a password is linked to another service, and opene
   await ann.isAnn();
 });
 
+withAccounts('another service undoes its removal, and lets its owner choose between two accounts', [], async ({ device, openProvider }) => {
+  openProvider();
+  const ann = await device({ ...phone, colorScheme: 'dark' });
+  await ann.context.route(/fonts\.googleapis/, (r) => r.abort());
+  const addsMail = async (to) => {
+    await ann.goes('#/settings/security');
+    await ann.press('Add Mail address');
+    await ann.byCode('Mail address', to);
+    await ann.done();
+  };
+  const removes = async () => {
+    await ann.press('Remove Another service');
+    await ann.looksAt('could take your account');
+    await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+    await ann.sees('Former, until');
+  };
+  await ann.press('Continue with Harbour ID');
+  await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
+  await ann.press('Continue');
+  await ann.namesHerself();
+  await addsMail('first@example.org');
+  await removes();
+  await ann.signsOut();
+  await ann.press('Continue with Harbour ID');
+  await ann.press('Begin a new account');
+  await ann.namesHerself();
+  await addsMail('second@example.org');
+  await removes();
+  await ann.press('Undo Harbour ID');
+  await ann.sees('The change is undone');
+  await ann.press('OK');
+  await addsMail('second@example.org');
+  await removes();
+  await ann.signsOut();
+  await ann.press('Continue with Harbour ID');
+  await ann.looksAt('It was in several accounts');
+  await ann.page.getByRole('button', { name: /^Undo where it was added/ }).first().click();
+  await ann.isAnn();
+});
+
 withAccounts('an account stays signed in with two tabs and lost replies', ['policy.access_token_life=3s'], async ({ device }) => {
   const ann = await device({ serviceWorkers: 'block' });
   await ann.byCode();

@@ -33,7 +33,7 @@ const (
 	longCodeLife = 6 * time.Hour
 	// maxLongCodes bounds those of a day. Only somebody who answers them can get more than four.
 	maxLongCodes = 6
-	// maxAttempts bounds the row of a name, whatever the number of its known devices.
+	// maxAttempts bounds the room of a name's known devices, whatever their number. Then they count as unknown.
 	maxAttempts = 500
 )
 
@@ -59,12 +59,13 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	most, window, pause := allowance(tx, req.Way)
 	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.Seal("attempt", req.Name, tx.Caller().Device))
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
+	isKnown := req.Known && len(row.Attempts) < maxAttempts
 	counted, unanswered, last := 0, 0, int64(0)
 	for _, a := range row.Attempts {
 		if a.LongCode {
 			continue
 		}
-		if a.Known == req.Known && (!a.Known || a.Device == me) {
+		if a.Known == isKnown && (!a.Known || a.Device == me) {
 			counted++
 		}
 		if a.Device == me {
@@ -74,14 +75,14 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 		}
 	}
 	switch wait := after(unanswered, pause); {
-	case counted >= most && !req.Known && req.Way.Leads():
+	case counted >= most && !isKnown && req.Way.Leads():
 		return beginLong(tx, row, req.Id)
-	case counted >= most || len(row.Attempts) >= maxAttempts:
+	case counted >= most:
 		return nil, errTooMany()
 	case within(tx, last, wait):
 		return nil, entity.Errorf(entity.Exhausted, "a code is on its way; you can ask for another one in %.0f seconds", time.UnixMilli(last).Add(wait).Sub(tx.Now()).Seconds())
 	}
-	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: req.Known})
+	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: isKnown})
 	row.Until = tx.Now().Add(window).UnixMilli()
 	attempts.Put(tx, row)
 	return &pb.BeginAttemptResponse{AgainIn: uint32(after(unanswered+1, pause) / time.Second)}, nil

@@ -82,6 +82,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		}
 		keepWaysBack(tx, c.Way)
 		replace(tx, c, req.Replaces)
+		overrule(tx)
 		noteNumber(tx, req.Proved)
 	}
 	return resp, nil
@@ -126,11 +127,16 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		unlist(tx, own, old)
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
-	own.LastId++
-	c = c.CloneVT()
-	c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli()
-	if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
-		c.AddedBy = tx.Caller().Device
+	if back := returning(tx, c); back != nil {
+		c = back
+		outrank(tx, back)
+	} else {
+		own.LastId++
+		c = c.CloneVT()
+		c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli()
+		if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
+			c.AddedBy = tx.Caller().Device
+		}
 	}
 	own.Credentials = append(own.Credentials, c)
 	if c.Way.Leads() {
@@ -190,6 +196,7 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 			}
 			keepWayBack(tx, c)
 			drop(tx, c)
+			overrule(tx)
 			endConfirmations(tx)
 			endWaitsWith(tx, c.Way)
 		}

@@ -10,13 +10,18 @@ import (
 	"kith/actors/user"
 )
 
-// Whoever holds an unlocked phone reads its codes, and can replace the address that gets them. So a former
-// address or number can undo that for some days. Between two names the one that was added first wins.
-// A second password locks the owner out just as well. So the names from before it can undo it, too, and
-// until then it guards nothing against them.
+// Whoever holds an unlocked phone can prove the names of its account: the address, the number and other services.
+// So a name can undo for some days that it was replaced, removed, or put behind a second password.
+//
+// The thief can do all that the owner can, except to have been there first. So two rules decide every fight:
+//
+//  1. Nobody can renew a rank. A name that returns is the credential that it was, with its id and its time.
+//     The id ranks the names of an account, and the time the accounts of a name.
+//  2. A name has no way back against what outranks it. It gets none while it is new beside an older way in, and
+//     loses it when an older name returns, or when a server key changes any credential.
 
 var undoFor = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
-	About: "is how long a code for a mail address or a phone number that was replaced or removed can undo that change, and what has followed it. " +
+	About: "is how long a mail address, a phone number or another service that was replaced or removed can undo that change, and what has followed it. " +
 		"For as long, it can undo a second password where there was none. " +
 		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
 
@@ -33,20 +38,17 @@ func formerKey(f *pb.FormerName) pb.FormerNameKey {
 
 // keepWaysBack is called before the caller adds a credential of a kind.
 func keepWaysBack(tx *entity.Tx, way pb.Credential_Way) {
-	old := user.Credential(tx, way)
-	if keepWayBack(tx, old); way == pb.Credential_SECOND_PASSWORD && old == nil {
-		keepWayBack(tx, user.Credential(tx, pb.Credential_MAIL))
-		keepWayBack(tx, user.Credential(tx, pb.Credential_PHONE))
+	locks := way == pb.Credential_SECOND_PASSWORD && user.Credential(tx, way) == nil
+	for _, c := range listed(tx) {
+		if locks || c.Way == way && !several(way) {
+			keepWayBack(tx, c)
+		}
 	}
 }
 
-// keepWayBack is called before a change that a credential, which may be nil, can undo if it is a name.
+// keepWayBack is called before a change that a credential can undo if it is a name.
 func keepWayBack(tx *entity.Tx, c *pb.Credential) {
-	if c.GetWay() != pb.Credential_MAIL && c.GetWay() != pb.Credential_PHONE {
-		return
-	}
-	if tx.Caller().Key() != "" {
-		endWaysBack(tx, func(f *pb.FormerName) bool { return f.Credential.Name == c.Name })
+	if !c.Way.Leads() || newcomer(tx, c) {
 		return
 	}
 	now, until := tx.Now().UnixMilli(), tx.Now().Add(undoFor.Of(tx)).UnixMilli()
@@ -54,20 +56,17 @@ func keepWayBack(tx *entity.Tx, c *pb.Credential) {
 		Credential: c, LeftAt: now, LeftBy: tx.Caller().Device, Until: until, KeptUntil: until,
 		Guarded: user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil,
 	}
-	for _, old := range formerNames.Scan(tx, nil) {
-		if old.Credential.Name != c.Name {
-			continue
-		}
+	if old, ok := formerNames.Get(tx, formerKey(row)); ok {
 		if row.Guarded && !old.Guarded && inTime(tx, old) { // The second password is a part of this change.
 			row.Guarded, row.Since = false, cmp.Or(old.Since, old.LeftAt)
 		}
 		// A name that has undone a change gets no new time, so that a fight ends. It does not lose the rest
 		// of its time either: a thief could use it up while they have the phone.
-		if row.Credential = old.Credential; old.KeptUntil > max(old.Until, now) {
+		if old.KeptUntil > max(old.Until, now) {
 			row.Until, row.KeptUntil = old.Until, old.KeptUntil
 		}
 	}
-	if row.Until <= now || row.Credential == c && newcomer(tx, c) {
+	if row.Until <= now {
 		return
 	}
 	formerNames.Put(tx, formerKey(row), row)
@@ -84,8 +83,30 @@ func newcomer(tx *entity.Tx, c *pb.Credential) bool {
 		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id < c.Id && opens(other, named) })
 }
 
+// returning returns the credential that a name was before it left, or nil.
+func returning(v entity.Viewer, c *pb.Credential) *pb.Credential {
+	for _, f := range formerNames.Scan(v, nil) {
+		if f.Credential.Name == c.Name && f.Credential.Way == c.Way {
+			return f.Credential.CloneVT()
+		}
+	}
+	return nil
+}
+
+// outrank ends the ways back of the names that are younger than one that returns.
+func outrank(tx *entity.Tx, back *pb.Credential) {
+	endWaysBack(tx, func(f *pb.FormerName) bool { return f.Credential.Id > back.Id })
+}
+
+// overrule is called after a change of credentials. That of a server key is final.
+func overrule(tx *entity.Tx) {
+	if tx.Caller().Key() != "" {
+		endWaysBack(tx, func(*pb.FormerName) bool { return true })
+	}
+}
+
 func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
-	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until})
+	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }
 
 func endWaysBack(tx *entity.Tx, matches func(*pb.FormerName) bool) {
@@ -140,11 +161,16 @@ func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
 		f.Until = tx.Now().Add(undoFor.Of(tx)).UnixMilli()
 	}
 	back, since := f.Credential, cmp.Or(f.Since, f.LeftAt)
+	for _, younger := range waysBack(tx) { // Their ways back end, so this one has to undo their changes, too.
+		if younger.Credential.Id > back.Id {
+			since = min(since, cmp.Or(younger.Since, younger.LeftAt))
+		}
+	}
 	lately := since - remindAfter.Of(tx).Milliseconds()
 	user.KeepAccount(tx)
 	dropNewNumber(tx)
 	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
-		gone := c.Way == back.Way || c.Way == pb.Credential_OTHER_DEVICE || c.Id > back.Id && c.AddedAt >= lately
+		gone := c.Way == back.Way && !several(c.Way) || c.Way == pb.Credential_OTHER_DEVICE || c.Id > back.Id && c.AddedAt >= lately
 		if c.Way == pb.Credential_SECOND_PASSWORD || c.Way == pb.Credential_RECOVERY_MAIL {
 			gone = !f.Guarded
 		}
@@ -152,7 +178,7 @@ func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
 			drop(tx, c)
 		}
 	}
-	endWaysBack(tx, func(other *pb.FormerName) bool { return other.Credential.Id > back.Id })
+	outrank(tx, back)
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool {
 		return d.AddedAt >= since || d.Reminder != nil && d.AddedAt >= since-undoFor.Of(tx).Milliseconds()
 	})...)

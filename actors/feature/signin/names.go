@@ -2,7 +2,7 @@ package signin
 
 import (
 	"cmp"
-	"math"
+	"slices"
 	"time"
 
 	"kith/actors/entity"
@@ -12,6 +12,10 @@ import (
 // reservedFor is how long a name leads to an account that does not exist yet. So two devices that sign
 // up with one address at once get one account, also if the server stops in between.
 const reservedFor = 10 * time.Minute
+
+// maxFormerHolders bounds the accounts to which a name leads back. Those that got it first count, so that a
+// thief cannot push out the owner's.
+const maxFormerHolders = 8
 
 var barredFor = entity.NewSpan("suspension_outlasts_account", 30*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
@@ -33,11 +37,15 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 			resp.BarredUntil = until
 		}
 	}
-	first := int64(math.MaxInt64)
+	var left []*pb.FormerHolder
 	for _, f := range formerHolders.Scan(v, nil) {
-		if f.Until > v.Now().UnixMilli() && f.Until < first {
-			resp.FormerUserId, first = f.UserId, f.Until
+		if f.Until > v.Now().UnixMilli() {
+			left = append(left, f)
 		}
+	}
+	slices.SortStableFunc(left, func(a, b *pb.FormerHolder) int { return cmp.Compare(a.AddedAt, b.AddedAt) })
+	for _, f := range left[:min(len(left), maxFormerHolders)] {
+		resp.FormerUserIds = append(resp.FormerUserIds, f.UserId)
 	}
 	return resp, nil
 }
@@ -75,7 +83,7 @@ func leave(tx *entity.Tx, req *pb.LeaveNameRequest) (*pb.LeaveNameResponse, erro
 	if key := (pb.FormerHolderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)}); req.Until == 0 {
 		formerHolders.Delete(tx, key)
 	} else {
-		formerHolders.Put(tx, key, &pb.FormerHolder{UserId: req.UserId, Until: req.Until})
+		formerHolders.Put(tx, key, &pb.FormerHolder{UserId: req.UserId, Until: req.Until, AddedAt: req.AddedAt})
 	}
 	return &pb.LeaveNameResponse{}, nil
 }

@@ -3,10 +3,10 @@
 //
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
 // to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
-// device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
-// reset.go is the way back without the second password. reminders.go asks about each new device a second
-// time, strangers.go takes from a thief what they have gained, and former.go lets an address that they have
-// replaced, or put behind a second password, undo that.
+// device may do afterwards and waits.go from when, credentials.go changes the ways to sign in, and numbers.go
+// the phone number. reset.go is the way back without the second password. reminders.go asks about each new
+// device a second time, strangers.go takes from a thief what they have gained, and former.go lets a name
+// that they have replaced, or put behind a second password, undo that.
 package signin
 
 import (

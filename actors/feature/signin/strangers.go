@@ -11,6 +11,7 @@ import (
 // endConfirmations makes all other devices prove again who uses them: their last proof may be the reason
 // for a change of credentials.
 func endConfirmations(tx *entity.Tx) {
+	forgetWaits(tx)
 	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
 		device := known.Edit(tx, key)
 		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.

@@ -49,6 +49,7 @@ func familiar(v entity.Viewer) bool {
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
 func distrust(tx *entity.Tx) {
+	waits.Delete(tx, pb.BegunWaitKey(thisDevice(tx)))
 	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
 		known.Delete(tx, thisDevice(tx))
 	} else {
@@ -78,7 +79,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case req.Second != nil || way == pb.Credential_PASSKEY:
 		device.TrustedAt = 0
 	case len(entry.Doubts) > 1:
-		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
+		device.TrustedAt = beginWait(tx)
 	}
 	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
 		device.ConfirmedAt = tx.Now().UnixMilli()
@@ -173,6 +174,7 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 }
 
 func setConfirmed(tx *entity.Tx) {
+	forgetWaits(tx)
 	if device := known.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 		remember(tx, device)
@@ -244,6 +246,9 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	drop(tx, user.Credential(tx, pb.Credential_OTHER_DEVICE))
 	if out.Replaced || requireTrusted(tx) != nil {
 		return nil
+	}
+	if confirmed(tx) {
+		forgetWaits(tx)
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {

@@ -8,7 +8,7 @@ import type { CredentialItem, FormerItem, UnusualSignIn } from '../api/types.gen
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
-import { add, confirmed, failed, stopNewNumber, undo } from './changes.ts';
+import { add, confirmed, failed, stopNewNumber, undo, undoWith } from './changes.ts';
 import { linkIn, newcomer } from './own.ts';
 import { fromProvider } from './proofs.ts';
 import { inSheet } from './step.tsx';
@@ -23,7 +23,8 @@ const accepted = 'kith-own-changes';
 
 export function attend() {
   const [returned, link] = [fromProvider(), linkIn(location.hash)];
-  if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
+  if (returned?.method === 'SignIn.Finish') undoWith({ proof: returned.proof }).catch(failed);
+  else if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
   else void call('Credentials.List', {}).then(({ unusual = [], former = [], reset_at, new_number }) => { // What the device has kept may be settled.

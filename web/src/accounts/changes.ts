@@ -43,7 +43,7 @@ function confirm(all: CredentialItem[], then: () => unknown) {
   });
 }
 
-const leavesWayBack = (way: Way) => (way === 'MAIL' || way === 'PHONE') && own.value.credentials?.some((c) => c.way === way);
+const leavesWayBack = (way: Way) => ['MAIL', 'PHONE', 'PROVIDER'].includes(way) && own.value.credentials?.some((c) => c.way === way);
 const addressSays = (way: Way) => (leavesWayBack(way) ? `${say.addressSays}\n\n${say.wayBackSays}` : say.addressSays);
 
 /** set asks for a new credential of a kind. */
@@ -85,19 +85,21 @@ export const changeNumber = () => void knock('Credentials.List', {}).then(({ cre
 
 export const stopNewNumber = () => knock('Credentials.StopNewNumber', {}).then(closeSheet);
 
-/** undo brings a former address or number back, or removes a new second password. It signs this device in anew. */
-export function undo({ label }: FormerItem) {
-  const finish = async (request: FinishSignInRequest): Promise<void> => {
-    const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, user_id: me.value, installation: installation(), cookie: true })
-      .catch((no: Refused) => { throw no.code === 'conflict' ? new Refused(no.code, say.otherAccount) : no; });
-    if (second_factor) {
-      return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => finish({ ticket: second_factor.ticket, proof: { answer } })] });
-    }
-    if (!tokens) throw new Refused('invalid', say.dormantSays);
-    take(tokens);
-    return inSheet({ title: say.undone, says: say.undoneSays, others: [[t.understood, closeSheet]] });
-  };
-  byKnownAddress(inSheet, label!, (proof) => finish({ proof }));
+/** undo brings a former address, number or other service back, or removes a new second password. It signs this device in anew. */
+export async function undo({ way, label }: FormerItem) {
+  if (way !== 'PROVIDER') return byKnownAddress(inSheet, label!, (proof) => undoWith({ proof }));
+  return askWays().then(() => toProvider(providers().find((p) => p.title === label)?.provider, 'SignIn.Finish')).catch(failed);
+}
+
+export async function undoWith(request: FinishSignInRequest): Promise<void> {
+  const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, user_id: me.value, installation: installation(), cookie: true })
+    .catch((no: Refused) => { throw no.code === 'conflict' ? new Refused(no.code, say.otherAccount) : no; });
+  if (second_factor) {
+    return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => undoWith({ ticket: second_factor.ticket, proof: { answer } })] });
+  }
+  if (!tokens) throw new Refused('invalid', say.dormantSays);
+  take(tokens);
+  return inSheet({ title: say.undone, says: say.undoneSays, others: [[t.understood, closeSheet]] });
 }
 
 /** offerSignOut follows a new password, which people often set because somebody else knows the old one. */

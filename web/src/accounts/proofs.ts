@@ -62,6 +62,7 @@ export async function newPasskey(name: string): Promise<Proof> {
 }
 
 const away = 'kith-provider';
+/** On a device that is signed in, SignIn.Finish undoes a change. */
 type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm';
 
 /** toProvider leaves the page. fromProvider goes on when the person is back. */

@@ -78,9 +78,12 @@ async function finish(request: FinishSignInRequest): Promise<string | undefined>
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {
+    const { accounts = [], other_account } = former;
+    const several = accounts.length > 1;
+    const undos = accounts.map(({ added_at }): Button => [several ? say.undoInAccount(moment(added_at!)) : say.undoChange, () => finish({ ...request, undo: true, added_at })]);
     show({
-      title: say.former, says: [say.formerSays(moment(former.left_at!)), former.other_account && say.formerTaken].filter(Boolean).join(' '),
-      others: [[say.undoChange, () => finish({ ...request, undo: true })], [former.other_account ? say.toOtherAccount : say.numberIsNew, () => finish({ ...request, no_undo: true })], back()],
+      title: say.former, says: [say.formerSays(moment(accounts[0]!.left_at!)), several && say.formerSeveral, other_account && say.formerTaken].filter(Boolean).join(' '),
+      others: [...undos, [other_account ? say.toOtherAccount : say.numberIsNew, () => finish({ ...request, no_undo: true })], back()],
     });
   } else if (dormant) {
     show({

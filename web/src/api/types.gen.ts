@@ -490,11 +490,14 @@ export interface Methods {
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
   /**
-   * SetPassword sets the caller's password, or their second password. If there was no second one, the address and
-   * the number of the account can undo that for a week (SignIn.Finish).
+   * SetPassword sets the caller's password, or their second password. If there was no second one, the address, the
+   * number and the other services of the account can undo that for a week (SignIn.Finish).
    */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
-  /** Remove is refused for the last way to sign in. An address or a number can undo it, as after Add. */
+  /**
+   * Remove is refused for the last way to sign in. An address, a number or another service can undo it, as after Add.
+   * If a server key adds, sets or removes any credential, nothing can undo that or an earlier change.
+   */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
   /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
@@ -3898,14 +3901,20 @@ export interface FinishSignInRequest {
   cookie?: boolean;
   request_id?: string;
   /**
-   * The answers to `former`. With undo the address or the number comes back to the account that it has left.
-   * Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
+   * The answers to `former`. With undo the address, the number or the other service comes back to the account
+   * that it has left. Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
    * password is still asked for if it was a week older. A deletion that waits is taken back.
    */
   undo?: boolean;
+  /** With both, it undoes only in the account that has it now. */
   no_undo?: boolean;
-  /** With undo, for an app that is signed in: its user. A proof that leads to another account is then refused. */
+  /** With undo, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
   user_id?: string;
+  /**
+   * With undo: the added_at of one of UndoOffer.accounts. Without this and user_id, the account is the one that got
+   * the name first.
+   */
+  added_at?: number;
 }
 
 export interface FinishSignInResponse {
@@ -3914,7 +3923,7 @@ export interface FinishSignInResponse {
   second_factor?: SecondFactor;
   /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
   link?: string;
-  /** The address or the number has left an account in the last days. Repeat the call with undo or no_undo. */
+  /** What was proved has left an account in the last days. Repeat the call with undo or no_undo. */
   former?: UndoOffer;
   /** The account is new. */
   created?: boolean;
@@ -3925,9 +3934,15 @@ export interface FinishSignInResponse {
   dormant?: boolean;
 }
 
-export interface UndoOffer {
-  /** Unix milliseconds. */
+export interface UndoOfferAccount {
+  /** When the name first came there, in Unix milliseconds. */
+  added_at?: number;
   left_at?: number;
+}
+
+export interface UndoOffer {
+  /** Those in which it can undo a change, by added_at. Later ones may be a thief's. */
+  accounts?: UndoOfferAccount[];
   /** It has one now. no_undo opens that instead of a new one, and undo takes it from there. */
   other_account?: boolean;
 }
@@ -3994,7 +4009,10 @@ export interface ListCredentialsResponse {
   former?: FormerItem[];
 }
 
-/** A FormerItem is an address or a number that was replaced or removed, and can undo that with SignIn.Finish. */
+/**
+ * A FormerItem is an address, a number or another service that was replaced or removed, and can undo that with
+ * SignIn.Finish.
+ */
 export interface FormerItem {
   way?: CredentialWay;
   label?: string;
@@ -4003,7 +4021,7 @@ export interface FormerItem {
   until?: number;
   /** Ask whether it was them. The device that has made the change asks some hours later, as for a reminder. */
   warn?: boolean;
-  /** The account still has the address or the number. The change is a second password, where there was none. */
+  /** The account still has it. The change is a second password, where there was none. */
   second_password?: boolean;
 }
 

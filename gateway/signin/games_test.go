@@ -1,0 +1,207 @@
+package signin
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+var games = flag.Int("games", 60, "how many random thieves try to keep an account")
+
+// A game has a thief who makes random moves: first with the owner's phone and all its codes, then for some days
+// with what they have gained. Then the owner always does the same, and the thief must never get in again.
+type game struct {
+	*world
+	*rand.Rand
+	user     string
+	owners   []string // names, the oldest first
+	thiefs   []string
+	provable []string // what the thief can prove now
+	devices  []*app   // the thief's; the first is the phone
+	story    []string
+}
+
+func TestNoThiefWithAnHourOnThePhoneKeepsTheAccount(t *testing.T) {
+	const worlds = 4
+	for first := range worlds {
+		t.Run(fmt.Sprint(first), func(t *testing.T) {
+			w := newWorld(t, "codes_per_day", 100, "code_pause", time.Duration(0), "codes_per_address", 1000, "sign_in_requests_per_minute", 1000)
+			w.configure(Config{Providers: map[string]Provider{"good": liar(t)}})
+			for seed := first; seed < *games; seed += worlds {
+				(&game{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}).play(seed)
+			}
+		})
+	}
+}
+
+func (g *game) play(seed int) {
+	defer func() {
+		if g.t.Failed() {
+			g.t.Logf("game %d, whose owner has %v:\n%s", seed, g.owners, strings.Join(g.story, "\n"))
+		}
+	}()
+	names := func(who int) []string {
+		return []string{fmt.Sprintf("%d.%d@example.org", who, seed), fmt.Sprintf("+447%d%08d", who, seed), fmt.Sprint("subject ", who, seed)}
+	}
+	g.heard, g.calls = nil, nil
+	g.owners, g.thiefs = names(1), append(names(2), names(3)[0])
+	g.Shuffle(len(g.owners), func(i, j int) { g.owners[i], g.owners[j] = g.owners[j], g.owners[i] })
+	g.owners = g.owners[:1+g.IntN(3)/2]
+	phone := g.app()
+	phone.finish(with(phone.proves(g.owners[0])))
+	for _, name := range g.owners[1:] {
+		phone.do(&pb.AddCredentialRequest{Proof: phone.proves(name)})
+	}
+	g.user, g.devices = phone.tokens.UserId, []*app{phone, phone.links()}
+	g.pass(8 * day)
+
+	g.provable = slices.Concat(g.owners, g.owners, g.thiefs)
+	for range 1 + g.IntN(12) {
+		g.move()
+		g.pass(time.Duration(g.IntN(5)) * time.Minute)
+	}
+	g.provable, g.story = g.thiefs, append(g.story, "no more codes")
+	for range g.IntN(4) {
+		g.pass(time.Duration(g.IntN(36)) * time.Hour)
+		g.move()
+	}
+
+	ann := g.recover()
+	for _, wait := range []time.Duration{time.Minute, 7 * day} {
+		g.pass(wait)
+		for _, eve := range g.devices {
+			if _, err := eve.try(&pb.ListDevicesRequest{}); err == nil && eve.tokens.UserId == g.user {
+				g.t.Fatal("a device of the thief is still in")
+			}
+		}
+		for _, name := range g.thiefs {
+			if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: g.user}) {
+				g.t.Fatalf("the thief is back with %s", name)
+			}
+		}
+	}
+	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{NoUndo: true}) {
+		g.t.Fatal("the owner has lost their name")
+	}
+}
+
+// recover is what README tells people: undo with the oldest name, remove what is not theirs, sign all others out.
+func (g *game) recover() *app {
+	ann := g.app()
+	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{Undo: true}) || ann.tokens.UserId != g.user {
+		g.t.Fatal("the owner does not get back in")
+	}
+	if ann.list().TrustedAt != 0 {
+		g.pass(day)
+	}
+	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.proves(g.owners[0])})
+	for _, c := range ann.list().Credentials {
+		if int(c.Id) > len(g.owners) {
+			ann.do(&pb.RemoveCredentialRequest{Id: c.Id})
+		}
+	}
+	ann.do(allOthers())
+	return ann
+}
+
+// move does one thing, which the server may refuse.
+func (g *game) move() {
+	i, name := g.IntN(len(g.devices)), g.provable[g.IntN(len(g.provable))]
+	eve, what, err := g.devices[i], "", error(nil)
+	try := func(req proto.Message) { _, err = eve.try(req) }
+	switch n := g.IntN(16); {
+	case n < 6:
+		what = "adds " + name
+		g.confirm(eve)
+		try(&pb.AddCredentialRequest{Proof: eve.proves(name), Recovery: n == 0 && g.IntN(2) == 0, NumberLost: true})
+	case n < 9:
+		all := g.confirm(eve)
+		if len(all) > 0 {
+			c := all[g.IntN(len(all))]
+			what = fmt.Sprint("removes ", c.Way, " ", c.Id)
+			try(&pb.RemoveCredentialRequest{Id: c.Id})
+		}
+	case n < 10:
+		what = "sets a second password"
+		g.confirm(eve)
+		err = eve.directly(&pb.KeepCredentialRequest{Proved: g.secondPassword()})
+	case n < 11:
+		what = "signs all others out"
+		try(allOthers())
+	case n < 13:
+		what = "undoes with " + name
+		g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: []string{"", g.user}[g.IntN(2)]})
+	default:
+		what, eve = "signs a new device in with "+name, g.app()
+		if g.enters(eve, name, &pb.FinishSignInRequest{NoUndo: true}); eve.tokens.GetUserId() == g.user {
+			g.devices = append(g.devices, eve)
+		} else if eve.tokens != nil && n > 13 {
+			what += ", and passes it through that decoy"
+			try(&pb.AddCredentialRequest{Proof: eve.code(fmt.Sprint(g.Uint32(), eveMail))})
+			try(&pb.RemoveCredentialRequest{Id: 1})
+		}
+	}
+	g.story = append(g.story, fmt.Sprintf("%s device %d %s: %v", g.Now().Format("02 15:04"), i, what, err))
+}
+
+// confirm proves all that the thief can on a device, and returns the credentials of its account.
+func (g *game) confirm(eve *app) []*pb.CredentialItem {
+	if eve.directly(&pb.ConfirmLoginRequest{Proved: g.secondPassword()}); eve.tokens.UserId != g.user {
+		return nil
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(g.provable))) {
+		reply, err := eve.try(&pb.ListCredentialsRequest{})
+		if err != nil {
+			return nil
+		}
+		if !reply.(*pb.ListCredentialsResponse).Confirmed || name[0] == '+' {
+			eve.try(&pb.ConfirmIdentityRequest{Proof: eve.proves(name), Number: true})
+		}
+	}
+	return eve.list().Credentials
+}
+
+// secondPassword is the thief's, as the gateway passes it on. Hashing it would take most of the time.
+func (g *game) secondPassword() *pb.Proved {
+	return &pb.Proved{Id: g.Uint64(), Credential: &pb.Credential{Way: pb.Credential_SECOND_PASSWORD, Name: "the thief's"}}
+}
+
+// enters reports whether a name gets a device into the owner's account. If it gets in nowhere, it stays where it is.
+func (g *game) enters(a *app, name string, req *pb.FinishSignInRequest) bool {
+	req.Proof = a.proves(name)
+	reply, _ := a.try(req)
+	resp, _ := reply.(*pb.FinishSignInResponse)
+	if resp.GetTokens() != nil {
+		a.tokens = resp.GetTokens()
+	}
+	return resp.GetTokens().GetUserId() == g.user
+}
+
+// proves proves an address, a number, or a subject of the provider "good".
+func (a *app) proves(name string) *pb.Proof {
+	a.t.Helper()
+	if strings.HasPrefix(name, "subject") {
+		return a.returns("good", map[string]any{"sub": name})
+	}
+	return a.code(name)
+}
+
+func (a *app) directly(req proto.Message) error {
+	is := a.claims()
+	who := entity.Caller{Tenant: 1, User: is.User, Number: entity.UserNumber(1, is.User), Device: is.Device}
+	_, err := call[proto.Message](&visit{Desk: a.Desk, ctx: a.t.Context()}, who, req)
+	return err
+}
+
+func allOthers() *pb.SignOutDeviceRequest {
+	return &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}
+}

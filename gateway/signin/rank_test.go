@@ -1,0 +1,173 @@
+package signin
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// decoy passes a name through a new account.
+func (w *world) decoy(to string) *app {
+	other := w.stranger(int(w.Now().Unix()))
+	other.finish(&pb.FinishSignInRequest{Proof: other.code(to), NoUndo: true})
+	return other.adds(fmt.Sprint(w.Now().Unix(), eveMail))
+}
+
+func TestADecoyHidesNoWayBack(t *testing.T) {
+	for name, last := range map[string]func(phone *app){
+		"replaced again":    func(phone *app) { phone.adds(eveMail) },
+		"a second password": func(phone *app) { phone.locks() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, phone := settled(t, annMail)
+			phone.confirms(annMail).adds(eveMail)
+			for range 10 {
+				w.decoy(annMail)
+			}
+			last(phone.adds(annMail))
+			ann := w.app()
+			undo := ann.undoing(annMail)
+			ann.finish(undo)
+			ann.finish(undo) // The reply was lost.
+			ann.inside(phone, true)
+			ann.signsInWith("MAIL a…@example.org")
+		})
+	}
+}
+
+func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
+	w, earlier := settled(t, annMail)
+	earlier.confirms(annMail).adds(newMail)
+	ann := w.decoy(annMail)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Undo: true, UserId: ann.tokens.UserId})
+	ann.signsInWith("MAIL a…@example.org")
+	earlier.signsInWith("MAIL n…@example.org")
+}
+
+func TestAKeyEndsAllWaysBack(t *testing.T) {
+	for name, rescue := range map[string]proto.Message{
+		"adds":    &pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})},
+		"removes": &pb.RemoveCredentialRequest{Id: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, eve := settled(t, annMail)
+			eve.confirms(annMail).adds(eveMail).adds(newMail)
+			_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", eve.tokens.UserId), rescue)
+			must(t, err)
+			eve.refused(eve.undoing(eveMail), entity.Expired)
+		})
+	}
+}
+
+func TestANameThatReturnsEndsTheWaysBackOfYoungerOnes(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(eveMail).pass(5 * time.Minute)
+	phone.adds(annMail).pass(7*day - 2*time.Minute)
+	eve := w.app()
+	eve.refused(eve.undoing(eveMail), entity.Expired)
+}
+
+func TestAnUndoReachesBackToTheChangesOfYoungerNames(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(annNumber).pass(8 * day)
+	phone.confirms(annNumber).adds(newNumber).pass(2 * day)
+	phone.confirms(newNumber).adds(eveMail)
+	w.app().undoes(annMail).signsInWith("MAIL a…@example.org")
+}
+
+func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
+	w, _ := settled(t, annNumber)
+	w.configure(Config{Providers: map[string]Provider{"good": liar(t)}})
+	phone, ann := w.app(), w.app()
+	phone.finish(with(phone.returns("good", nil)))
+	phone.adds(eveMail).removes(pb.Credential_PROVIDER)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.returns("good", nil), Undo: true})
+	ann.inside(phone, true)
+	if all := ann.list().Credentials; len(all) != 1 || all[0].Way != pb.Credential_PROVIDER {
+		t.Errorf("the account has %v", all)
+	}
+}
+
+// The server sees the same as when a thief has kept the phone, and the owner undoes on a new one.
+func TestAFledMailboxWinsUnlessThereIsAnotherWayIn(t *testing.T) {
+	for _, spare := range []bool{false, true} {
+		t.Run(fmt.Sprint(spare), func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			if spare {
+				ann.confirms(annMail).adds(annNumber).pass(4 * time.Hour)
+			}
+			ann.confirms(annMail).adds(newMail)
+			ann.disowns(w.stranger(1).undoes(annMail))
+			ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(newMail)}, entity.Denied)
+			if spare {
+				ann.confirms(annNumber).adds(newMail)
+			}
+		})
+	}
+}
+
+func TestKnownDevicesLeaveRoomForOthers(t *testing.T) {
+	w := newWorld(t, "code_pause", time.Duration(0))
+	begin := func(device int, known bool) error {
+		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}
+		_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Way: pb.Credential_MAIL, Known: known})
+		return err
+	}
+	for i := range 500 {
+		must(t, begin(i, true))
+	}
+	for i := range 20 {
+		must(t, begin(500+i, i%2 == 0))
+	}
+}
+
+func TestOnlyAProofMakesADeviceWaitAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		ends  func(phone, other *app)
+		waits bool
+	}{
+		"signed out":                {func(phone, other *app) { phone.do(allOthers()) }, false},
+		"called a stranger":         {(*app).disowns, false},
+		"accepted and signed out":   {func(phone, other *app) { phone.accepts(other); phone.signOut(other) }, false},
+		"signed out after a proof":  {func(phone, other *app) { phone.confirms(annMail).signOut(other) }, true},
+		"signed out before a proof": {func(phone, other *app) { phone.signOut(other); phone.confirms(annMail) }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, phone := settled(t, annMail)
+			other := w.stranger(1)
+			for range 2 {
+				other.signIn(annMail).pass(13 * time.Hour)
+				c.ends(phone, other)
+				w.pass(time.Minute)
+			}
+			if waits := other.signIn(annMail).list().TrustedAt != 0; waits != c.waits {
+				t.Errorf("it waits: %v, want %v", waits, c.waits)
+			}
+			phone.warnedOf(other, true)
+		})
+	}
+}
+
+func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
+	w, first := settled(t, annMail)
+	first.confirms(annMail).adds(newMail)
+	second, ann := w.decoy(annMail), w.app()
+	proof := ann.code(annMail)
+	offered := ann.finish(with(proof)).GetFormer().GetAccounts()
+	if len(offered) != 2 {
+		t.Fatalf("the offer has %v", offered)
+	}
+	ann.finish(&pb.FinishSignInRequest{Proof: proof, Undo: true, AddedAt: offered[1].AddedAt})
+	ann.inside(second, true)
+
+	w.pass(day)
+	ann.confirms(annMail).locks().pass(time.Minute)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Undo: true, NoUndo: true})
+	ann.inside(second, true)
+	ann.signsInWith("MAIL a…@example.org")
+}
