@@ -12,7 +12,7 @@ export interface Methods {
   'Accounts.Exported': [ExportedRequest, ExportedResponse];
   /**
    * StopExport takes back the request for a copy. A download in progress ends, and its file cannot
-   * be opened.
+   * be opened. A device that waits after an unusual sign-in may do this, too: it may be all that the owner has.
    */
   'Accounts.StopExport': [StopExportRequest, StopExportResponse];
   /**
@@ -67,6 +67,7 @@ export interface Methods {
   /**
    * Token returns an access token for a user, in tenants with `accounts = "kith"`. If they have no
    * credentials, whoever has the token can add the first one: it is an invitation, or a way back in.
+   * It stays valid when the key is revoked; Devices.SignOut ends it.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
   /** Create creates a channel, whose owner is the caller. */
