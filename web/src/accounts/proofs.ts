@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { installation, knock } from '../api/door.ts';
 import { Refused } from '../api/link.ts';
-import type { Proof, SignInWaysResponse } from '../api/types.gen.ts';
+import type { FinishSignInRequest, Proof, SignInWaysResponse } from '../api/types.gen.ts';
 import { language, t } from '../text/all.ts';
 import type { Show, Step } from './step.tsx';
 import { say } from './words.ts';
@@ -66,18 +66,18 @@ const away = 'kith-provider';
 type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm';
 
 /** toProvider leaves the page. fromProvider goes on when the person is back. */
-export async function toProvider(provider: string | undefined, method: Errand) {
+export async function toProvider(provider: string | undefined, method: Errand, choice?: FinishSignInRequest) {
   const { challenge, url } = await knock('SignIn.UseProvider', { installation: installation(), provider });
-  sessionStorage.setItem(away, JSON.stringify({ challenge, method, back: location.hash }));
+  sessionStorage.setItem(away, JSON.stringify({ challenge, method, provider, choice, back: location.hash }));
   location.assign(url!);
 }
 
-export function fromProvider(): { method: Errand; proof: Proof } | undefined {
+export function fromProvider(): { method: Errand; proof: Proof; provider?: string; choice?: FinishSignInRequest } | undefined {
   if (!location.search.includes('state=')) return undefined;
   const answer = location.href;
-  const { challenge, method, back = '' } = JSON.parse(sessionStorage.getItem(away) ?? '{}');
+  const { challenge, method, provider, choice, back = '' } = JSON.parse(sessionStorage.getItem(away) ?? '{}');
   sessionStorage.removeItem(away);
   history.replaceState(null, '', location.pathname);
   if (back) location.replace(back);
-  return challenge && { method, proof: { challenge, answer } };
+  return challenge && { method, provider, choice, proof: { challenge, answer } };
 }

@@ -24,7 +24,7 @@ const signedIn = signal<Session | undefined>(undefined);
 export function Welcome({ title, says, enter }: { title: string; says: string; enter: (who: Session) => void }) {
   useEffect(() => {
     const returned = fromProvider();
-    if (returned?.method === 'SignIn.Finish') finish({ proof: returned.proof }).catch(failed);
+    if (returned?.method === 'SignIn.Finish') finish({ ...returned.choice, proof: returned.proof }, returned.provider).catch(failed);
     return signedIn.subscribe((who) => {
       if (!who) return;
       signedIn.value = now.value = undefined;
@@ -73,28 +73,30 @@ function signUp() {
 }
 
 /** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
-async function finish(request: FinishSignInRequest): Promise<string | undefined> {
+async function finish(request: FinishSignInRequest, provider?: string): Promise<string | undefined> {
+  // The answer of another service works only once, so it is asked again.
+  const again = (choice: FinishSignInRequest) => (provider ? toProvider(provider, 'SignIn.Finish', { no_undo: request.no_undo, ...choice }) : finish({ ...request, ...choice }));
   const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {
     const { accounts = [], other_account } = former;
     const several = accounts.length > 1;
-    const undos = accounts.map(({ added_at }): Button => [several ? say.undoInAccount(moment(added_at!)) : say.undoChange, () => finish({ ...request, undo: true, added_at })]);
+    const undos = accounts.map(({ added_at }): Button => [several ? say.undoInAccount(moment(added_at!)) : say.undoChange, () => again({ undo: true, added_at })]);
     show({
       title: say.former, says: [say.formerSays(moment(accounts[0]!.left_at!)), several && say.formerSeveral, other_account && say.formerTaken].filter(Boolean).join(' '),
-      others: [...undos, [other_account ? say.toOtherAccount : say.numberIsNew, () => finish({ ...request, no_undo: true })], back()],
+      others: [...undos, [other_account ? say.toOtherAccount : say.numberIsNew, () => again({ no_undo: true })], back()],
     });
   } else if (dormant) {
     show({
       title: say.dormant, says: say.dormantSays,
-      others: [[say.accountIsMine, () => (second_factor ? second(second_factor, request) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
+      others: [[say.accountIsMine, () => (second_factor ? second(second_factor, request, again) : show())], [say.numberIsNew, () => finish({ ...request, sign_up: true })]],
     });
-  } else if (second_factor) second(second_factor, request);
+  } else if (second_factor) second(second_factor, request, again);
   return link;
 }
 
-function second({ ticket, hint, recovery, passkey, undo }: SecondFactor, first: FinishSignInRequest) {
+function second({ ticket, hint, recovery, passkey, undo }: SecondFactor, first: FinishSignInRequest, again: (choice: FinishSignInRequest) => unknown) {
   const undoing = first.undo;
   const use = (proof: Proof) => finish({ ticket, proof });
   const reset = async () => {
@@ -105,7 +107,7 @@ function second({ ticket, hint, recovery, passkey, undo }: SecondFactor, first: 
     title: say.forgotten, says: undoing ? say.noResetToUndo : say.forgottenSays,
     others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], !undoing && [say.reset, reset], back()],
   });
-  const notMine = () => show({ title: say.former, says: say.lockSays, others: [[say.undoChange, () => finish({ ...first, undo: true })], back()] });
+  const notMine = () => show({ title: say.former, says: say.lockSays, others: [[say.undoChange, () => again({ undo: true })], back()] });
   show({
     title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],
     others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], undo && [say.notMyLock, notMine, 'plain'], back()],
