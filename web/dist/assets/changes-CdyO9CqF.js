@@ -1,1 +1,0 @@
-export{r as confirmed}from"./changes-Cci5_1Ag.js";

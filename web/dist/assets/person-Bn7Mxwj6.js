@@ -1,0 +1,1 @@
+export{t as Person}from"./person-BCyr2o9m.js";

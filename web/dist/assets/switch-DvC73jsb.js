@@ -1,1 +1,0 @@
-import{Dt as e,q as t}from"./first-Ciz9bhjW.js";import{t as n}from"./all-BTz6jiR1.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

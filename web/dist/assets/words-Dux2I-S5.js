@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-BvKwtnxN.js","assets/first-Ciz9bhjW.js","assets/first-Cwas0FZN.css"])))=>i.map(i=>d[i]);
-import{Gt as e,in as t}from"./first-Ciz9bhjW.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-DqdVO-lO.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-BvKwtnxN.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-D34vmGvQ.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};
