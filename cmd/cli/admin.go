@@ -169,7 +169,10 @@ func (o operator) checkpoint(dir string) (copied httpapi.BackupFiles, err error)
 	if err != nil {
 		return copied, fmt.Errorf("delete unfinished backups: %w", err)
 	}
-	if copied, err = o.copyAll(dir + unfinished); err != nil {
+	if copied, err = o.copyAll(dir + unfinished); err == nil {
+		_, err = copyFingerprints(o.config.DataDir, dir+unfinished)
+	}
+	if err != nil {
 		return copied, errors.Join(err, os.RemoveAll(dir+unfinished))
 	}
 	return copied, errors.Join(os.Rename(dir+unfinished, dir), keyfile.SyncFolder(o.backups))

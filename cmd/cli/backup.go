@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
+	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/storage"
 )
@@ -83,8 +84,8 @@ damaged file said is undone: revoked messages can come back, also those of someb
 purge, and rows can contradict each other. A backup is better, if you have one.
 
 A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
-and restore there, or copy them to DEST/keys. Otherwise the server creates new keys, and all tokens that it has
-issued become invalid.
+and restore there, or copy them to DEST/keys. The server does not start without them. If they are lost, delete
+DEST/fingerprints: it then creates new keys, which signs everybody out.
 
 ` + undone
 }
@@ -120,6 +121,9 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	// The list comes first: a store without it would serve erased people.
 	if err := c.restoreErased(terminal); err != nil {
 		return err
+	}
+	if err := c.restoreFingerprints(from, terminal); err != nil {
+		return fmt.Errorf("restore the fingerprints of the keys: %w", err)
 	}
 	// The store comes last, because it says that the restore is complete.
 	objects, err := c.restoreFiles(from, terminal)
@@ -184,6 +188,22 @@ func (c *RestoreCmd) restoreErased(terminal io.Writer) error {
 			"server's data folder or folder for backups to %s before you start the server.\n", erasedFile, c.Dest)
 	}
 	return nil
+}
+
+// restoreFingerprints makes the new server insist on the keys of the old one, and names those that it lacks.
+func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error {
+	if _, err := os.Stat(filepath.Join(from, fingerprintsFolder)); err != nil && filepath.Base(from) == storeFolder {
+		from = filepath.Dir(filepath.Clean(from))
+	}
+	tenants, err := copyFingerprints(from, c.Dest)
+	for _, tenant := range tenants {
+		key := auth.OwnKeyPath(c.Dest, tenant)
+		if _, err := os.Stat(key); err != nil {
+			fmt.Fprintf(terminal, "Keys are not restored. Before you start the server, copy the old server's key to %s, or delete %s "+
+				"to go on with a new key, which signs everybody out.\n", key, filepath.Join(c.Dest, fingerprintsFolder, tenant))
+		}
+	}
+	return err
 }
 
 // A saved is what --json prints after --salvage.

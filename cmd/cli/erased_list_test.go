@@ -37,6 +37,12 @@ func eraseAfterBackup(t *testing.T) pastErasure {
 	return p
 }
 
+// acceptNewKeys lets a restored server start without the keys of the old one.
+func acceptNewKeys(t *testing.T, data string) {
+	t.Helper()
+	must(t, os.RemoveAll(filepath.Join(data, fingerprintsFolder)))
+}
+
 func restore(from, to string) error {
 	return (&RestoreCmd{Src: from, Dest: to}).run(io.Discard, io.Discard)
 }
@@ -45,6 +51,7 @@ func restore(from, to string) error {
 func staysErased(t *testing.T, from, to string, settings ...string) *served {
 	t.Helper()
 	must(t, restore(from, to))
+	acceptNewKeys(t, to)
 	s := serve(t, to, settings...)
 	if card := s.cards(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("after the restore of %s bob sees %s", from, card)

@@ -93,6 +93,30 @@ func (c Config) ownKey(tenant string) (ed25519.PrivateKey, error) {
 	return key, err
 }
 
+// copyFingerprints copies the fingerprints of keys between data folders and backups, and returns their tenants.
+// Those that are there already stay: the operator may have changed a key since.
+func copyFingerprints(from, to string) (tenants []string, err error) {
+	from, to = filepath.Join(from, fingerprintsFolder), filepath.Join(to, fingerprintsFolder)
+	files, err := os.ReadDir(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, f := range files {
+		if strings.HasPrefix(f.Name(), keyfile.DraftPrefix) {
+			continue
+		}
+		text, err := keyfile.Read(filepath.Join(from, f.Name()))
+		if err == nil {
+			err = keyfile.Make(filepath.Join(to, f.Name()), text)
+		}
+		if err != nil {
+			return nil, err
+		}
+		tenants = append(tenants, f.Name())
+	}
+	return tenants, err
+}
+
 // fingerprint identifies a secret without revealing it.
 func fingerprint(secret []byte) string {
 	sum := sha256.Sum256(append([]byte("fingerprint "), secret...))

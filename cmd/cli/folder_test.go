@@ -68,3 +68,21 @@ func TestABackupIsNoDataFolder(t *testing.T) {
 		t.Errorf("the start: %v, want a refusal that says what to do", err)
 	}
 }
+
+func TestARestoreDoesNotSignEverybodyOutUnasked(t *testing.T) {
+	p := eraseAfterBackup(t)
+	for _, from := range []string{p.backup, p.dir} {
+		data := t.TempDir()
+		key := auth.OwnKeyPath(data, "demo")
+		var said strings.Builder
+		must(t, (&RestoreCmd{Src: from, Dest: data}).run(&said, &said))
+		if !strings.Contains(said.String(), key) {
+			t.Errorf("the restore of %s says %q, want the name of the missing key", from, said.String())
+		}
+		if _, err := tryToServe(t, data); err == nil || !strings.Contains(err.Error(), key) {
+			t.Fatalf("the start after the restore of %s: %v, want a refusal that names the key", from, err)
+		}
+		must(t, os.CopyFS(filepath.Dir(key), os.DirFS(filepath.Join(p.dir, "keys"))))
+		serve(t, data).end(t)
+	}
+}

@@ -115,6 +115,7 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 	if !strings.Contains(out.String(), `"lost":["`) {
 		t.Errorf("kith restore --salvage printed %s", out.String())
 	}
+	acceptNewKeys(t, to)
 	again := serve(t, to)
 	if n := len(again.history(t, bad)); n < 60 || n > 101 {
 		t.Errorf("%d messages are left of 101", n)
@@ -179,7 +180,8 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
 		}
 		must(t, (&RestoreCmd{Src: s.dir, Dest: to, Salvage: true, Older: true}).run(io.Discard, io.Discard))
-		again := serve(t, to)
+		acceptNewKeys(t, to)
+	again := serve(t, to)
 		again.say(t, "ann", id, "new")
 		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
