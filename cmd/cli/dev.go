@@ -29,7 +29,8 @@ type DevCmd struct {
 
 // Help is what `kith dev --help` says below its first line.
 func (DevCmd) Help() string {
-	return "It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
+	return "Examples:\n\n  kith dev\n\n" +
+		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
 		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
 		"With --logs, days of a chat log become groups instead, in which people join, type, talk, mention, react and read, but answer nobody."
 }

@@ -21,7 +21,8 @@ type ExamplesCmd struct {
 
 // Help is what `kith examples --help` says below its first line.
 func (ExamplesCmd) Help() string {
-	return "Prints two curl commands and a JavaScript client with which ann and bob talk to each other. " +
+	return "Examples:\n\n  kith examples\n  kith examples -c kith.toml --tenant acme\n\n" +
+		"Prints two curl commands and a JavaScript client with which ann and bob talk to each other. " +
 		"They work as printed, for an hour: they have tokens in them."
 }
 

@@ -30,7 +30,8 @@ type FeedCmd struct {
 
 // Help is what `kith feed --help` says below its first line.
 func (FeedCmd) Help() string {
-	return "People join and leave the group as in the file, and each message waits for the acknowledgement of the one before. " +
+	return "Examples:\n\n  kith feed ubuntu.log --limit 1000\n\n" +
+		"People join and leave the group as in the file, and each message waits for the acknowledgement of the one before. " +
 		"At the end the history is compared with the file; the exit code is 1 if they differ. " +
 		"The server must run on this machine, because the command needs its keys to issue tokens."
 }

@@ -64,6 +64,14 @@ type KeyCreateCmd struct {
 	TTL   string   `name:"ttl" help:"How long it works, for example 90d. Default: until it is revoked."`
 }
 
+// Help is what `kith key create --help` says below its first line.
+func (KeyCreateCmd) Help() string {
+	return `Examples:
+
+  KEY=$(kith key create shop --scope users,system)
+  kith key create reports --scope read --from 10.0.0.0/8 --ttl 90d`
+}
+
 // Run prints the key.
 func (c *KeyCreateCmd) Run() error {
 	return c.run(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
@@ -71,6 +79,14 @@ func (c *KeyCreateCmd) Run() error {
 
 // KeyListCmd lists keys.
 type KeyListCmd struct{ KeyFlags }
+
+// Help is what `kith key list --help` says below its first line.
+func (KeyListCmd) Help() string {
+	return `Examples:
+
+  kith key list
+  kith key list --tenant acme --json`
+}
 
 // Run lists them.
 func (c *KeyListCmd) Run() error { return c.run(os.Stdout, httpapi.KeysRequest{}, "") }
@@ -81,6 +97,14 @@ type KeyRevokeCmd struct {
 
 	Name  string `arg:"" help:"Name of the key."`
 	After string `help:"How long it still works, for example 24h, while the app changes to a new one. Default: not at all."`
+}
+
+// Help is what `kith key revoke --help` says below its first line.
+func (KeyRevokeCmd) Help() string {
+	return `Examples:
+
+  kith key revoke shop
+  kith key revoke shop --after 24h`
 }
 
 // Run revokes it, and lists the others.

@@ -86,6 +86,14 @@ type LoadDirectCmd struct {
 	WithEcho bool `name:"echo" help:"Run the same load on a bare echo server first, and compare the latencies."`
 }
 
+// Help is what `kith load direct --help` says below its first line.
+func (LoadDirectCmd) Help() string {
+	return `Examples:
+
+  kith load direct --spawn
+  kith load direct --spawn --inflight 1 --raw --echo`
+}
+
 // Run measures.
 func (c *LoadDirectCmd) Run() error {
 	plan, err := c.plan("direct")
@@ -117,6 +125,13 @@ type LoadGroupCmd struct {
 	Senders int `default:"10" help:"Number of members who write."`
 }
 
+// Help is what `kith load group --help` says below its first line.
+func (LoadGroupCmd) Help() string {
+	return `Examples:
+
+  kith load group --spawn --members 1000 --senders 10`
+}
+
 // Run measures.
 func (c *LoadGroupCmd) Run() error {
 	plan, err := c.plan("group")
@@ -132,6 +147,13 @@ type LoadIdleCmd struct {
 	loadFlags
 	Connections int           `default:"15000" help:"Number of connections, each of another user. The memory of one is measured from the growth after the first third."`
 	Warmup      time.Duration `default:"8s" help:"Pause before the memory is read, after the first third and after all. A shorter one also counts the garbage of the logins."`
+}
+
+// Help is what `kith load idle --help` says below its first line.
+func (LoadIdleCmd) Help() string {
+	return `Examples:
+
+  kith load idle --spawn --connections 4000`
 }
 
 // Run measures.
@@ -188,6 +210,13 @@ type LoadEchoCmd struct {
 	Users      int    `default:"400" help:"Number of users, who are in pairs."`
 	JSON       string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
 	NoProgress bool   `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+}
+
+// Help is what `kith load echo --help` says below its first line.
+func (LoadEchoCmd) Help() string {
+	return `Examples:
+
+  kith load echo --users 400 --inflight 8`
 }
 
 // Run measures.

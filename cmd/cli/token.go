@@ -34,9 +34,10 @@ type TokenCmd struct {
 
 // Help is what `kith token --help` says below its first line.
 func (TokenCmd) Help() string {
-	return "It prints only the token, for scripts:\n\n" +
-		"  curl -H \"Authorization: Bearer $(kith token ann)\" …\n\n" +
-		"It is signed with <data-dir>/keys/<tenant>.key, which the server creates when it first starts. " +
+	return "Examples:\n\n" +
+		"  curl -H \"Authorization: Bearer $(kith token ann)\" …\n" +
+		"  kith token ann --link\n\n" +
+		"It prints only the token, for scripts. It is signed with <data-dir>/keys/<tenant>.key, which the server creates when it first starts. " +
 		"If keys are configured for a tenant, its tokens must be signed with those instead."
 }
 

@@ -15,6 +15,9 @@ type VersionCmd struct {
 	JSON bool `name:"json" help:"Print one line of JSON."`
 }
 
+// Help is what `kith version --help` says below its first line.
+func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
+
 // Run prints it.
 func (c *VersionCmd) Run() error { return c.run(os.Stdout) }
 
