@@ -65,6 +65,32 @@ const (
 // noTimer is the time of the next timer where there is none.
 const noTimer = math.MaxInt64
 
+// FireOverdue runs the timers that are due, without waiting for the next Tick, and reports whether
+// any that was due at a time has yet to take effect. Timers that have failed or cannot be read do not
+// count: waiting would not help.
+func (c *Core) FireOverdue(at time.Time) (left bool) {
+	view := c.Storage.Snapshot()
+	defer c.giveBack(view)
+	for shard := uint16(0); shard < entity.Shards && !left; shard++ {
+		_, _ = entity.DueTimers(view, shard, at, func(d entity.Due) bool { // tick reports errors.
+			left = c.policies[d.Ref.Tenant] != nil && c.Registry.Knows(&d) && !c.timers.failed(&d)
+			return !left
+		})
+	}
+	if left {
+		c.timers.tick()
+	}
+	return left
+}
+
+// failed reports whether a timer needs more than one attempt.
+func (t *timers) failed(d *entity.Due) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.firing[keyOf(d)]
+	return f != nil && f.tries > 0
+}
+
 // tick runs the timers that are due.
 func (t *timers) tick() {
 	t.ticking.Lock()

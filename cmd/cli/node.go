@@ -159,8 +159,28 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		n.depot.Stop()
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
+	n.catchUp()
 	deliver()
 	return n, nil
+}
+
+// catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
+const catchUpFor = 30 * time.Second
+
+// catchUp runs the timers that became due while the server was down, and their tells. Otherwise the
+// clients that reconnect first would get expired messages, their copies and their files.
+func (n *node) catchUp() {
+	at, since := n.host.Now(), time.Now()
+	if !n.host.FireOverdue(at) {
+		return
+	}
+	for n.host.FireOverdue(at) || !n.host.Settled() {
+		if time.Since(since) >= catchUpFor {
+			n.log.Warn("the server starts before all overdue timers have run; messages that have expired may be readable until then")
+			return
+		}
+		time.Sleep(settleEvery)
+	}
 }
 
 func (n *node) fatal(err error) {

@@ -30,10 +30,6 @@ func expirePage(p *entity.Policy) int {
 	return min(entity.StepReads.Of(p)/expireReads, entity.StepWrites.Of(p)/expireWrites)
 }
 
-// expireRest is the pause before the next Step of a long expiry, so that other calls are
-// served in between.
-const expireRest = time.Second
-
 var keepings = entity.TableBy[pb.KeepingKey]() // by the first seq of the section
 
 // stretches contains all sections of a conversation. There are few, because the number of
@@ -159,12 +155,12 @@ func expireStretch(tx *entity.Tx, s stretch, through uint64, closed bool, left *
 	limit := tx.Now().Add(-time.Duration(s.Seconds) * time.Second).UnixMilli()
 	gone, next := uint64(0), int64(0)
 	from := max(s.from, s.Expired) + 1
-	last := from - 1
+	last, reached := from-1, limit
 	tx.Events(from, through, false, func(e *entity.Event) bool {
 		_, message := e.Body.(*pb.MessageSent)
 		switch {
 		case *left == 0:
-			more = true
+			more, reached = true, min(limit, tx.Happened(e).UnixMilli())
 			return false
 		case message && tx.Happened(e).UnixMilli() > limit:
 			next = tx.Happened(e).UnixMilli()
@@ -183,9 +179,9 @@ func expireStretch(tx *entity.Tx, s stretch, through uint64, closed bool, left *
 	row := keepings.Edit(tx, s.key())
 	row.Expired, row.Timed = last, more || next != 0
 	switch {
-	case more:
+	case more: // The timer stays overdue, so a server that is starting waits for it. Other calls run in between.
 		keepings.Put(tx, s.key(), row)
-		tx.TellAt(s.key().AppendTo(nil), tx.Now().Add(expireRest), &pb.ExpireRequest{})
+		wait(tx, stretch{s.from, row}, reached)
 	case next != 0:
 		keepings.Put(tx, s.key(), row)
 		wait(tx, stretch{s.from, row}, next)
