@@ -43,6 +43,19 @@ func checkAhead(tx *entity.Tx, content *pb.Content) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: content})
 }
 
+// checkExplanation checks the explanation of a quiz, which its message must not give away. It is a text
+// of its own, and not a new field, so that an endpoint which knows nothing of polls reads it.
+func checkExplanation(tx *entity.Tx, req *pb.CreatePollRequest) error {
+	text := req.Quiz.GetExplanation()
+	if !Checked.Of(tx) || text == "" {
+		return nil
+	}
+	if _, err := conversation.RequireSender(tx); err != nil {
+		return err
+	}
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+}
+
 func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	if !Checked.Of(tx) {
 		return nil

@@ -25,6 +25,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.After(checkEdited),
 	entity.Before(checkScheduled),
 	entity.Before(checkRescheduled),
+	entity.Before(checkExplanation),
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{
