@@ -47,7 +47,7 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	case wait <= 0:
 		return entity.Errorf(entity.Invalid, "the time must be in the future")
 	case wait > most:
-		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %d days ahead", most/(24*time.Hour))
+		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.Period(most))
 	}
 	row.Content, err = conversation.Accept(tx, row.Content, replaced)
 	return err
