@@ -84,6 +84,7 @@ func TestJoiningAGroupOpensNoDeclinedConversation(t *testing.T) {
 
 func TestWhoHasBlockedKeepsWhatTheyHadWhenTheOtherClears(t *testing.T) {
 	s := newServer(t)
+	s.with(clearing)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.openDirect(alice, bob)
 	seq := do[*pb.CreatePollResponse](s, alice, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "where?", Options: []string{"here"}}).Seq

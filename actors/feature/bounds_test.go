@@ -249,6 +249,7 @@ func TestWhoeverForwardsAMessageAgainAndAgainIsStopped(t *testing.T) {
 
 func TestHoweverManyCopiesThereAreTheyGoWithTheirOriginals(t *testing.T) {
 	s := newServer(t)
+	s.with(clearing)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab, hoard := s.openDirect(alice, bob), s.openGroup(bob)
 	for range 10 {
@@ -263,6 +264,7 @@ func TestHoweverManyCopiesThereAreTheyGoWithTheirOriginals(t *testing.T) {
 
 func TestHoweverManyPollsThereAreAConversationCanBeCleared(t *testing.T) {
 	s := newServer(t)
+	s.with(clearing)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.openDirect(alice, bob)
 	for range 2000 {

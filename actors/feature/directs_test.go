@@ -29,6 +29,7 @@ func TestABlockedDirectLooksLikeSilence(t *testing.T) {
 // experiences returns what ann receives after bob has blocked somebody.
 func experiences(t *testing.T, blocks string) (all []string) {
 	s := newServer(t)
+	s.with(clearing)
 	ann, bob := caller(1, "ann"), caller(1, "bob")
 	id := s.openDirect(ann, bob)
 	s.send(ann, id, "one")

@@ -111,6 +111,7 @@ func TestASuccessorGetsNothingThatWasScheduled(t *testing.T) {
 
 func TestASuccessorClearsOnlyWhatTheyCouldRead(t *testing.T) {
 	s, ann, bob, chat := succeeded(t, func(*server, entity.Caller, uint64) {})
+	s.with(clearing)
 	for range 2 {
 		do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
 		if hers, his := s.texts(ann, chat), s.texts(bob, chat); !slices.Equal(hers, []string{"to the first bob"}) || len(his) > 0 {

@@ -1147,6 +1147,127 @@ func (x *RevokeResponse) GetSeq() uint64 {
 	return 0
 }
 
+type MessageLimitsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageLimitsRequest) Reset() {
+	*x = MessageLimitsRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageLimitsRequest) ProtoMessage() {}
+
+func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
+func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+}
+
+// MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time.
+type MessageLimitsResponse struct {
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	EditMs               int64                  `protobuf:"varint,1,opt,name=edit_ms,json=editMs,proto3" json:"edit_ms,omitempty"`
+	RevokeDirectMs       int64                  `protobuf:"varint,2,opt,name=revoke_direct_ms,json=revokeDirectMs,proto3" json:"revoke_direct_ms,omitempty"`
+	RevokeGroupMs        int64                  `protobuf:"varint,3,opt,name=revoke_group_ms,json=revokeGroupMs,proto3" json:"revoke_group_ms,omitempty"`                        // Also in a channel. Admins can revoke at any time.
+	RevokeDirectByEither bool                   `protobuf:"varint,4,opt,name=revoke_direct_by_either,json=revokeDirectByEither,proto3" json:"revoke_direct_by_either,omitempty"` // People can also revoke the other person's messages.
+	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Directs.Clear is allowed.
+	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's time, by which it decides, in Unix milliseconds.
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *MessageLimitsResponse) Reset() {
+	*x = MessageLimitsResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageLimitsResponse) ProtoMessage() {}
+
+func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
+func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *MessageLimitsResponse) GetEditMs() int64 {
+	if x != nil {
+		return x.EditMs
+	}
+	return 0
+}
+
+func (x *MessageLimitsResponse) GetRevokeDirectMs() int64 {
+	if x != nil {
+		return x.RevokeDirectMs
+	}
+	return 0
+}
+
+func (x *MessageLimitsResponse) GetRevokeGroupMs() int64 {
+	if x != nil {
+		return x.RevokeGroupMs
+	}
+	return 0
+}
+
+func (x *MessageLimitsResponse) GetRevokeDirectByEither() bool {
+	if x != nil {
+		return x.RevokeDirectByEither
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetClearDirect() bool {
+	if x != nil {
+		return x.ClearDirect
+	}
+	return false
+}
+
+func (x *MessageLimitsResponse) GetNow() int64 {
+	if x != nil {
+		return x.Now
+	}
+	return 0
+}
+
 type DeleteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1158,7 +1279,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1170,7 +1291,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1183,7 +1304,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1215,7 +1336,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1348,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1361,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 // HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
@@ -1265,7 +1386,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1398,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1411,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1397,7 +1518,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1409,7 +1530,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1543,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1477,7 +1598,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1610,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1623,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -1691,7 +1812,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +1824,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +1837,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Text) GetText() string {
@@ -1747,7 +1868,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1880,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1893,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TextEntity) GetType() string {
@@ -1816,7 +1937,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1949,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1962,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Media) GetRef() string {
@@ -1879,7 +2000,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2012,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2025,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -1960,7 +2081,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2093,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2106,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2023,7 +2144,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2035,7 +2156,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2048,7 +2169,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2104,7 +2225,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2116,7 +2237,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2129,7 +2250,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -2157,7 +2278,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2290,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2303,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2217,7 +2338,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2350,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2363,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2278,7 +2399,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2411,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2424,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Link) GetUrl() string {
@@ -2345,7 +2466,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2478,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2491,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -2405,7 +2526,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2538,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2551,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Contact) GetName() string {
@@ -2464,7 +2585,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2476,7 +2597,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2610,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Custom) GetType() string {
@@ -2520,7 +2641,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2532,7 +2653,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2545,7 +2666,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2589,7 +2710,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2722,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2735,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -2705,7 +2826,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2838,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2851,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -2750,7 +2871,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2762,7 +2883,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2775,7 +2896,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -2803,7 +2924,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +2936,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +2949,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -2858,7 +2979,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2870,7 +2991,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2883,7 +3004,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -2910,7 +3031,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3043,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3056,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -2957,7 +3078,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3090,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3103,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3012,7 +3133,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3145,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3158,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -3152,7 +3273,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"k\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
+	"\x14MessageLimitsRequest\"\xee\x01\n" +
+	"\x15MessageLimitsResponse\x12\x17\n" +
+	"\aedit_ms\x18\x01 \x01(\x03R\x06editMs\x12(\n" +
+	"\x10revoke_direct_ms\x18\x02 \x01(\x03R\x0erevokeDirectMs\x12&\n" +
+	"\x0frevoke_group_ms\x18\x03 \x01(\x03R\rrevokeGroupMs\x125\n" +
+	"\x17revoke_direct_by_either\x18\x04 \x01(\bR\x14revokeDirectByEither\x12!\n" +
+	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
+	"\x03now\x18\x06 \x01(\x03R\x03now\"k\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -3288,7 +3417,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\x9f\b\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xf5\b\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
@@ -3301,7 +3430,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\bTakeBack\x12\x18.kith.v1.TakeBackRequest\x1a\x19.kith.v1.TakeBackResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fTakeBackPage\x12\x1c.kith.v1.TakeBackPageRequest\x1a\x1d.kith.v1.TakeBackPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\n" +
-	"DisownPage\x12\x1a.kith.v1.DisownPageRequest\x1a\x1b.kith.v1.DisownPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"DisownPage\x12\x1a.kith.v1.DisownPageRequest\x1a\x1b.kith.v1.DisownPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\x06Limits\x12\x1d.kith.v1.MessageLimitsRequest\x1a\x1e.kith.v1.MessageLimitsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -3316,99 +3446,101 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
-	(*SendRequest)(nil),          // 0: kith.v1.SendRequest
-	(*SendResponse)(nil),         // 1: kith.v1.SendResponse
-	(*Reply)(nil),                // 2: kith.v1.Reply
-	(*ForwardRequest)(nil),       // 3: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),      // 4: kith.v1.ForwardResponse
-	(*LendRequest)(nil),          // 5: kith.v1.LendRequest
-	(*LendResponse)(nil),         // 6: kith.v1.LendResponse
-	(*ForwardedMessage)(nil),     // 7: kith.v1.ForwardedMessage
-	(*MayNameRequest)(nil),       // 8: kith.v1.MayNameRequest
-	(*MayNameResponse)(nil),      // 9: kith.v1.MayNameResponse
-	(*ForwardTakenRequest)(nil),  // 10: kith.v1.ForwardTakenRequest
-	(*ForwardTakenResponse)(nil), // 11: kith.v1.ForwardTakenResponse
-	(*TakeBackRequest)(nil),      // 12: kith.v1.TakeBackRequest
-	(*TakeBackResponse)(nil),     // 13: kith.v1.TakeBackResponse
-	(*TakeBackPageRequest)(nil),  // 14: kith.v1.TakeBackPageRequest
-	(*TakeBackPageResponse)(nil), // 15: kith.v1.TakeBackPageResponse
-	(*DisownPageRequest)(nil),    // 16: kith.v1.DisownPageRequest
-	(*DisownPageResponse)(nil),   // 17: kith.v1.DisownPageResponse
-	(*EditRequest)(nil),          // 18: kith.v1.EditRequest
-	(*EditResponse)(nil),         // 19: kith.v1.EditResponse
-	(*RevokeRequest)(nil),        // 20: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),       // 21: kith.v1.RevokeResponse
-	(*DeleteRequest)(nil),        // 22: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),       // 23: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),       // 24: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),      // 25: kith.v1.HistoryResponse
-	(*Content)(nil),              // 26: kith.v1.Content
-	(*Text)(nil),                 // 27: kith.v1.Text
-	(*TextEntity)(nil),           // 28: kith.v1.TextEntity
-	(*Media)(nil),                // 29: kith.v1.Media
-	(*Image)(nil),                // 30: kith.v1.Image
-	(*Voice)(nil),                // 31: kith.v1.Voice
-	(*Video)(nil),                // 32: kith.v1.Video
-	(*Album)(nil),                // 33: kith.v1.Album
-	(*File)(nil),                 // 34: kith.v1.File
-	(*Sticker)(nil),              // 35: kith.v1.Sticker
-	(*Link)(nil),                 // 36: kith.v1.Link
-	(*Location)(nil),             // 37: kith.v1.Location
-	(*Contact)(nil),              // 38: kith.v1.Contact
-	(*Custom)(nil),               // 39: kith.v1.Custom
-	(*Forwarded)(nil),            // 40: kith.v1.Forwarded
-	(*MessageSent)(nil),          // 41: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),      // 42: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),        // 43: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),        // 44: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),        // 45: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),       // 46: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),      // 47: kith.v1.MessagesExpired
-	(*Album_Item)(nil),           // 48: kith.v1.Album.Item
-	(*Event)(nil),                // 49: kith.v1.Event
+	(*SendRequest)(nil),           // 0: kith.v1.SendRequest
+	(*SendResponse)(nil),          // 1: kith.v1.SendResponse
+	(*Reply)(nil),                 // 2: kith.v1.Reply
+	(*ForwardRequest)(nil),        // 3: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),       // 4: kith.v1.ForwardResponse
+	(*LendRequest)(nil),           // 5: kith.v1.LendRequest
+	(*LendResponse)(nil),          // 6: kith.v1.LendResponse
+	(*ForwardedMessage)(nil),      // 7: kith.v1.ForwardedMessage
+	(*MayNameRequest)(nil),        // 8: kith.v1.MayNameRequest
+	(*MayNameResponse)(nil),       // 9: kith.v1.MayNameResponse
+	(*ForwardTakenRequest)(nil),   // 10: kith.v1.ForwardTakenRequest
+	(*ForwardTakenResponse)(nil),  // 11: kith.v1.ForwardTakenResponse
+	(*TakeBackRequest)(nil),       // 12: kith.v1.TakeBackRequest
+	(*TakeBackResponse)(nil),      // 13: kith.v1.TakeBackResponse
+	(*TakeBackPageRequest)(nil),   // 14: kith.v1.TakeBackPageRequest
+	(*TakeBackPageResponse)(nil),  // 15: kith.v1.TakeBackPageResponse
+	(*DisownPageRequest)(nil),     // 16: kith.v1.DisownPageRequest
+	(*DisownPageResponse)(nil),    // 17: kith.v1.DisownPageResponse
+	(*EditRequest)(nil),           // 18: kith.v1.EditRequest
+	(*EditResponse)(nil),          // 19: kith.v1.EditResponse
+	(*RevokeRequest)(nil),         // 20: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),        // 21: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),  // 22: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil), // 23: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),         // 24: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),        // 25: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),        // 26: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 27: kith.v1.HistoryResponse
+	(*Content)(nil),               // 28: kith.v1.Content
+	(*Text)(nil),                  // 29: kith.v1.Text
+	(*TextEntity)(nil),            // 30: kith.v1.TextEntity
+	(*Media)(nil),                 // 31: kith.v1.Media
+	(*Image)(nil),                 // 32: kith.v1.Image
+	(*Voice)(nil),                 // 33: kith.v1.Voice
+	(*Video)(nil),                 // 34: kith.v1.Video
+	(*Album)(nil),                 // 35: kith.v1.Album
+	(*File)(nil),                  // 36: kith.v1.File
+	(*Sticker)(nil),               // 37: kith.v1.Sticker
+	(*Link)(nil),                  // 38: kith.v1.Link
+	(*Location)(nil),              // 39: kith.v1.Location
+	(*Contact)(nil),               // 40: kith.v1.Contact
+	(*Custom)(nil),                // 41: kith.v1.Custom
+	(*Forwarded)(nil),             // 42: kith.v1.Forwarded
+	(*MessageSent)(nil),           // 43: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),       // 44: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),         // 45: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),         // 46: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),         // 47: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 48: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 49: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 50: kith.v1.Album.Item
+	(*Event)(nil),                 // 51: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	26, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	28, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
-	26, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	40, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	43, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
-	26, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	49, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	27, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
-	30, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
-	31, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	32, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
-	34, // 12: kith.v1.Content.file:type_name -> kith.v1.File
-	35, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	36, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
-	37, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	38, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	39, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	33, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
-	28, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	29, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
-	29, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
-	29, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
-	30, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
-	48, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	29, // 25: kith.v1.File.media:type_name -> kith.v1.Media
-	29, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	29, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
-	26, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	41, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	40, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	43, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	41, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	30, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	32, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	28, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	42, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	45, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	28, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	51, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	29, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
+	32, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
+	33, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	34, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
+	36, // 12: kith.v1.Content.file:type_name -> kith.v1.File
+	37, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	38, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
+	39, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
+	40, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	41, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	35, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
+	30, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	31, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
+	31, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
+	31, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
+	32, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
+	50, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	31, // 25: kith.v1.File.media:type_name -> kith.v1.Media
+	31, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	31, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
+	28, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	43, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	42, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	45, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	43, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	32, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	34, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
 	0,  // 35: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
 	18, // 36: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
 	20, // 37: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	22, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	24, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
 	3,  // 39: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
 	5,  // 40: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
 	8,  // 41: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
@@ -3416,21 +3548,23 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	12, // 43: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
 	14, // 44: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
 	16, // 45: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	24, // 46: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 47: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	19, // 48: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	21, // 49: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	23, // 50: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 51: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 52: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 53: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	11, // 54: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	13, // 55: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	15, // 56: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	17, // 57: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	25, // 58: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	47, // [47:59] is the sub-list for method output_type
-	35, // [35:47] is the sub-list for method input_type
+	22, // 46: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	26, // 47: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	1,  // 48: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	19, // 49: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	21, // 50: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	25, // 51: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	4,  // 52: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	6,  // 53: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	9,  // 54: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	11, // 55: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	13, // 56: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	15, // 57: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	17, // 58: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	23, // 59: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	27, // 60: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	48, // [48:61] is the sub-list for method output_type
+	35, // [35:48] is the sub-list for method input_type
 	35, // [35:35] is the sub-list for extension type_name
 	35, // [35:35] is the sub-list for extension extendee
 	0,  // [0:35] is the sub-list for field type_name
@@ -3443,13 +3577,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[24].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[26].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[26].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[28].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -3462,7 +3596,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Custom)(nil),
 		(*Content_Album)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[48].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[50].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -3472,7 +3606,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -285,6 +285,9 @@ func policyValue(like any, text string) (any, error) {
 	case int:
 		return strconv.Atoi(text)
 	case time.Duration:
+		if text == "unlimited" {
+			return entity.Unlimited, nil
+		}
 		return time.ParseDuration(text)
 	default:
 		return strconv.ParseBool(text)

@@ -141,7 +141,7 @@ var trials = []trial{
 	{"Messages.History", of(nil), "ok ok ok ok not_found"},
 	{"Messages.Send", of(object{"content": text("hi")}), "ok ok ok not_found not_found"},
 	{"Messages.Edit", about("edit", object{"content": text("changed")}), "ok denied denied not_found not_found"},
-	{"Messages.Revoke", about("revoke", nil), "ok ok denied not_found not_found"},
+	{"Messages.Revoke", about("revoke", nil), "ok ok denied denied not_found"},
 	{"Messages.Delete", func(w *world, caller string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["delete "+caller]}}
 	}, "ok ok ok ok not_found"},

@@ -38,6 +38,9 @@ const (
 const tenants = `
 [tenants.plain]
 profile = "bench"
+[tenants.plain.policy]
+revoke_direct_by_either = true
+revoke_window_direct = "unlimited"
 
 [tenants.other]
 profile = "bench"

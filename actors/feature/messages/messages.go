@@ -25,6 +25,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(revoke),
 	entity.Command(deleteForMe),
 	entity.Query(history),
+	entity.Query(limits),
 
 	entity.Command(forward),
 	entity.Query(func(v *entity.View, req *pb.LendRequest) (*pb.LendResponse, error) { return lend(v, req) }),
@@ -87,7 +88,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	case !conversation.Sendable(tx, sent.Content):
 		return nil, entity.Errorf(entity.Denied, "this message cannot be edited; revoke it and create a new one")
 	}
-	if err := within(tx, message, editWindow.Of(tx), "edited"); err != nil {
+	if err := within(tx, message, conversation.EditWindow.Of(tx), "edited"); err != nil {
 		return nil, err
 	}
 	content, err := conversation.Accept(tx, req.Content, sent.Content)
@@ -110,7 +111,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 }
 
 func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
-	member, err := conversation.RequireParty(tx)
+	member, err := requireRevoker(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -128,6 +129,15 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 	return &pb.RevokeResponse{Seq: tx.Emit(&pb.MessageRevoked{Seq: req.Seq})}, nil
 }
 
+// requireRevoker also accepts former members of a group or a channel. Their words stay there and in
+// forwarded copies, and whoever removes them must not decide that this is for good.
+func requireRevoker(tx *entity.Tx) (*pb.Member, error) {
+	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT {
+		return conversation.RequireParty(tx)
+	}
+	return conversation.RequireReader(tx)
+}
+
 // mayRevoke returns an error if a member may not revoke a message. In a direct conversation,
 // the author may, and if the policy allows it also the other person. In a group or a channel,
 // the author may, and admins may at any time. The tenant may everywhere.
@@ -135,10 +145,10 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	policy := tx.Policy()
 	author := message.By == member.UserId
 	if conversation.Of(tx).Type == pb.Conversation_DIRECT && !tx.Caller().IsTenant() {
-		if !author && !revokeDirectByEither.Of(policy) {
+		if !author && !conversation.RevokeDirectByEither.Of(policy) {
 			return entity.Errorf(entity.Denied, "only the author of a message can revoke it")
 		}
-		return within(tx, message, revokeWindowDirect.Of(policy), "revoked")
+		return within(tx, message, conversation.RevokeWindowDirect.Of(policy), "revoked")
 	}
 	switch {
 	case member.Role >= pb.Role_ADMIN:
@@ -146,7 +156,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	case !author:
 		return entity.Errorf(entity.Denied, "only the author of a message and admins can revoke it")
 	}
-	return within(tx, message, revokeWindowGroup.Of(policy), "revoked")
+	return within(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
 }
 
 // deleteForMe deletes messages for the caller only. Former members can use it, too, for the
@@ -186,6 +196,24 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		tx.Tell(tx.Caller().Ref(), deleted)
 	}
 	return &pb.DeleteResponse{}, nil
+}
+
+func limits(v *entity.View, _ *pb.MessageLimitsRequest) (*pb.MessageLimitsResponse, error) {
+	return &pb.MessageLimitsResponse{
+		EditMs:               milliseconds(conversation.EditWindow.Of(v)),
+		RevokeDirectMs:       milliseconds(conversation.RevokeWindowDirect.Of(v)),
+		RevokeGroupMs:        milliseconds(conversation.RevokeWindowGroup.Of(v)),
+		RevokeDirectByEither: conversation.RevokeDirectByEither.Of(v),
+		ClearDirect:          conversation.Clearable(v.Policy()),
+		Now:                  v.Now().UnixMilli(),
+	}, nil
+}
+
+func milliseconds(window time.Duration) int64 {
+	if window == entity.Unlimited {
+		return -1
+	}
+	return window.Milliseconds()
 }
 
 // within returns an error if the window for a change has ended since the message was sent. The

@@ -137,13 +137,19 @@ export interface Methods {
   /**
    * Revoke deletes a message for everybody. Its author may do this within the time that the
    * profile sets; in a group or channel, admins may do it at any time. In a direct
-   * conversation, the profile can also allow it for the other person.
+   * conversation, the profile can also allow it for the other person. Former members can still
+   * revoke their own messages within that time, also in a group that was dissolved.
    */
   'Messages.Revoke': [RevokeRequest, RevokeResponse];
   /** Delete deletes messages for the caller only, on all their devices. */
   'Messages.Delete': [DeleteRequest, DeleteResponse];
   /** Forward copies messages from one conversation to another. */
   'Messages.Forward': [ForwardRequest, ForwardResponse];
+  /**
+   * Limits says for how long messages can be edited and revoked, so that a client offers only what
+   * will work. The values only change while the server restarts: ask once for each connection.
+   */
+  'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
   /** History returns a page of messages. */
   'Messages.History': [HistoryRequest, HistoryResponse];
   /** Set gives a mark to a person, or removes it. Only the operator can do this, with `kith mark`. */
@@ -218,7 +224,8 @@ export interface Methods {
    * Clear deletes all messages for both people, on all their devices, which receive
    * MessagesExpired. Messages that are sent at the same time stay. Copies that were forwarded are
    * revoked. If the other person has blocked the caller, they keep what they had; the caller
-   * cannot notice that.
+   * cannot notice that. It is refused unless the profile lets both people revoke all messages at
+   * any time: see `clear_direct` in Messages.Limits.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
   /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
@@ -315,7 +322,10 @@ export interface Methods {
   'Groups.Bans': [BansRequest, BansResponse];
   /** Unban allows a removed person to join again. Only admins may do this. */
   'Groups.Unban': [UnbanRequest, UnbanResponse];
-  /** SetRole changes the role of a member. Only the owner may do this. */
+  /**
+   * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
+   * the owner, they become an admin, or a member if there is no room for another admin.
+   */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */
   'Groups.Change': [ChangeGroupRequest, ChangeGroupResponse];
@@ -557,6 +567,7 @@ export type Query =
   | 'Contacts.List'
   | 'Devices.List'
   | 'Devices.Requirements'
+  | 'Messages.Limits'
   | 'Messages.History'
   | 'People.Get'
   | 'People.Look'
@@ -1557,6 +1568,22 @@ export interface RevokeRequest {
 /** Seq of the change; 0: the message was already revoked. */
 export interface RevokeResponse {
   seq?: number;
+}
+
+export type MessageLimitsRequest = Record<string, never>;
+
+/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
+export interface MessageLimitsResponse {
+  edit_ms?: number;
+  revoke_direct_ms?: number;
+  /** Also in a channel. Admins can revoke at any time. */
+  revoke_group_ms?: number;
+  /** People can also revoke the other person's messages. */
+  revoke_direct_by_either?: boolean;
+  /** Directs.Clear is allowed. */
+  clear_direct?: boolean;
+  /** The server's time, by which it decides, in Unix milliseconds. */
+  now?: number;
 }
 
 export interface DeleteRequest {
