@@ -108,3 +108,14 @@ func TestABlockedPersonCannotEndTheInvitationOfAnother(t *testing.T) {
 		t.Errorf("bob has %v and gets %v, want to join", has, refused)
 	}
 }
+
+func TestAnOwnerHandsOverAGroupThatHasNoRoomForAnAdmin(t *testing.T) {
+	s := newServer(t)
+	s.with(map[string]any{"max_admins": 1})
+	team, all := s.joined(2)
+	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_OWNER})
+	staff := do[*pb.GroupMembersResponse](s, all[0], "Groups.Members", &pb.GroupMembersRequest{ConversationId: team, Admins: true}).Members
+	if len(staff) != 1 || staff[0].UserId != all[1].User || staff[0].Role != pb.Role_OWNER {
+		t.Errorf("the admins are %v, want only the new owner", staff)
+	}
+}

@@ -65,7 +65,7 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 }
 
 // setRole changes the role of a member. Only the owner can do this. If they make another
-// member the owner, they become an admin.
+// member the owner, they become an admin, or a member if there is no room for another admin.
 func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error) {
 	info, me, err := require(tx)
 	if err != nil {
@@ -87,14 +87,18 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	case conversation.HidesMembers(tx) && req.Role > them.Role && !mayShow(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
+	mine := pb.Role_ADMIN
 	if them.Role < pb.Role_ADMIN {
 		if err := requireRoomForAdmin(tx, info); err != nil {
-			return nil, err
+			if req.Role != pb.Role_OWNER {
+				return nil, err
+			}
+			mine = pb.Role_MEMBER
 		}
 	}
 	appoint(tx, req.UserId, req.Role)
 	if req.Role == pb.Role_OWNER {
-		appoint(tx, me.UserId, pb.Role_ADMIN)
+		appoint(tx, me.UserId, mine)
 	}
 	if conversation.HidesMembers(tx) { // The event names nobody: a former admin is a subscriber again.
 		tx.Emit(&pb.AdminsChanged{})
