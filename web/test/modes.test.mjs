@@ -1,7 +1,9 @@
 // The privacy settings of a single chat.
 
+import assert from 'node:assert/strict';
+import { Server } from './server.mjs';
 import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { shared, until } from './world.mjs';
 
 /** about opens the page about a chat. */
 async function about(person, chat) {
@@ -108,4 +110,43 @@ story('in high contrast a switch shows whether it is on', async (world) => {
   const on = await control.screenshot();
   await control.dispatchEvent('click'); // Without the pointer and the focus, which change the picture, too.
   await until(false, async () => on.equals(await control.screenshot()));
+});
+
+story('a menu offers only what the server allows', async (world) => {
+  const offered = async (page, opener) => {
+    await opener();
+    await page.getByRole('menuitem').first().waitFor();
+    const all = await page.getByRole('menuitem').allInnerTexts();
+    await page.keyboard.press('Escape');
+    return all.filter((name) => /^(Edit|Delete for everyone|Delete all messages)$/.test(name));
+  };
+  const about = (page, text) => offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
+
+  const { ann, bob, talk } = await world.chat(); // Here either of them can revoke everything.
+  await bob.says(talk, 'his words');
+  assert.deepEqual(await about(ann.page, 'his words'), ['Delete for everyone']);
+
+  const server = await Server.start('tenants.demo.policy.edit_window=0s', 'tenants.demo.policy.revoke_window_direct=1m');
+  const page = await shared.browser.newPage({ locale: 'en' });
+  try {
+    const as = (user, method, body) => fetch(`http://127.0.0.1:${server.port}/v1/${method}`, {
+      method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${server.token(user, 'api')}` }, body: JSON.stringify(body),
+    }).then((reply) => reply.json());
+    await as('bob', 'Profiles.Change', { first_name: 'Bob' });
+    await as('ann', 'Profiles.Change', { first_name: 'Ann' });
+    await as('bob', 'Directs.Open', { user_id: 'ann' });
+    const { conversation_id } = await as('ann', 'Directs.Open', { user_id: 'bob' });
+    for (const user of ['ann', 'bob']) await as(user, 'Messages.Send', { conversation_id, content: { text: { text: `by ${user}` } } });
+    await page.clock.setSystemTime(Date.now() + 3_600_000); // The server's clock decides.
+    await page.goto(`http://127.0.0.1:${server.port}/#token=${server.token('ann', 'browser')}`);
+    await page.getByRole('link', { name: 'Bob' }).first().click();
+    assert.deepEqual(await about(page, 'by ann'), ['Delete for everyone']);
+    assert.deepEqual(await about(page, 'by bob'), []);
+    assert.deepEqual(await offered(page, () => page.getByRole('button', { name: 'More' }).click()), []);
+    await page.clock.setSystemTime(Date.now() + 3_600_000 + 61_000);
+    assert.deepEqual(await about(page, 'by ann'), []);
+  } finally {
+    await page.close();
+    await server.stop();
+  }
 });

@@ -13,7 +13,7 @@ const patience = 40_000;
 /** What all stories share: one browser and one server. Each story has people of its own. */
 export const shared = {
   async start() {
-    this.server = await Server.start();
+    this.server = await Server.start('tenants.demo.policy.revoke_direct_by_either=true', 'tenants.demo.policy.revoke_window_direct=unlimited');
     this.browser = await chromium.launch({
       executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
       args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream'],

@@ -4,6 +4,7 @@ import { isMuted, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change, chats, person } from '../store/state.ts';
 import { openMenu } from '../look/menu.tsx';
+import { clearable } from '../messages/limits.ts';
 import { t } from '../text/index.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
@@ -46,7 +47,7 @@ export function chatMenu(event: Event, d: Dialog) {
       },
     } : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
     { icon: 'box', name: archived ? t.unarchive : t.toArchive, act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })) },
-    Boolean(d.peer) && !d.side && {
+    clearable(d) && {
       icon: 'bin', name: t.clear, bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),
     },

@@ -15,6 +15,7 @@ import { choose } from './chosen.ts';
 import { answer, edit, editable } from './composer.tsx';
 import { pickEmoji } from './emojis.ts';
 import { openForward } from './forward.ts';
+import { revocable } from './limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollNow } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';
@@ -56,7 +57,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/list.tsx')).askRemove(conversation, message.by!),
     },
     { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
-    (mine || isAdmin(d)) && {
+    revocable(d, message) && {
       icon: 'bin', name: t.deleteForAll, bad: true,
       act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, () => void post('Messages.Revoke', { conversation_id: conversation, seq })),
     },

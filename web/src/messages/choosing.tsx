@@ -4,16 +4,16 @@ import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
-import { me } from '../store/state.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { t } from '../text/index.ts';
-import { isAdmin, remove } from './actions.tsx';
+import { remove } from './actions.tsx';
 import { stopChoosing } from './chosen.ts';
 import { openForward } from './forward.ts';
+import { revocable } from './limits.ts';
 
 export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
   const conversation = d.conversation_id!;
@@ -53,7 +53,7 @@ function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
   const forAll = () => { stopChoosing(); for (const seq of seqs) void post('Messages.Revoke', { conversation_id, seq }); };
   openMenu(event, t.delete, [
     { icon: 'bin', name: t.deleteForMe, act: () => { stopChoosing(); remove(conversation_id, seqs); } },
-    (messages.every((m) => m.by === me.value) || (!d.peer && isAdmin(d))) && {
+    messages.every((m) => revocable(d, m)) && {
       icon: 'bin', name: t.deleteForAll, bad: true, act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, forAll),
     },
   ]);

@@ -21,6 +21,7 @@ import { gist } from './gist.ts';
 import { inMessages, replace, trimmed, typed, type Written } from './marks.ts';
 import { useMentions } from './mentions.tsx';
 import { laterMenu, sendLater } from './later.ts';
+import { stillEditable } from './limits.ts';
 import { isPoll } from './polls.ts';
 
 interface Begun extends Written { answers?: Message; edits?: Message }
@@ -54,7 +55,7 @@ export function answer(conversation: number, message: Message) {
 }
 
 /** editable says whether the person can change what a message says. */
-export const editable = ({ by, body }: Message) => by === me.value && (Boolean(body.content?.text) || takesCaption(body.content)) && !body.forwarded && !isPoll(body);
+export const editable = ({ by, body, at }: Message) => by === me.value && (Boolean(body.content?.text) || takesCaption(body.content)) && !body.forwarded && !isPoll(body) && stillEditable(at);
 
 /** edit puts what a message says back under the person's hands. */
 export function edit(conversation: number, message: Message) {

@@ -1,0 +1,41 @@
+// For how long the server lets people edit and revoke, so that nothing is offered that it would refuse.
+
+import { call } from '../api/link.ts';
+import type { MessageLimitsResponse } from '../api/types.gen.ts';
+import { rank, type Dialog } from '../store/dialog.ts';
+import { load, save } from '../store/keep.ts';
+import type { Message } from '../store/log.ts';
+import { me } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
+
+/** ahead is how far the server's clock is ahead of this device's, in ms. */
+type Limits = MessageLimitsResponse & { ahead?: number };
+
+const unlimited = -1;
+
+/** Until the server has said them once, it decides about the person's own messages. */
+let limits: Limits = { edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited };
+
+void load<Limits>('limits').then((kept) => { if (!limits.now) limits = kept.get('limits') ?? limits; });
+hear(({ type }) => {
+  if (type !== 'Connected') return;
+  call('Messages.Limits', {}).then((said) => {
+    limits = { ...said, ahead: (said.now ?? 0) - Date.now() };
+    return save('limits', limits);
+  }, () => {}); // The next connection asks again.
+});
+
+const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && Date.now() + (limits.ahead ?? 0) - at <= ms);
+
+/** stillEditable says whether the time to edit a message has not ended. */
+export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
+
+/** revocable says whether the person can delete a message for everybody. */
+export function revocable(d: Dialog, message: Message): boolean {
+  const mine = message.by === me.value;
+  if (d.peer) return d.side !== 'ASKED' && (mine || Boolean(limits.revoke_direct_by_either)) && within(message.at, limits.revoke_direct_ms);
+  return rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN || (mine && within(message.at, limits.revoke_group_ms));
+}
+
+/** clearable says whether the person can delete all messages of a chat for both people. */
+export const clearable = (d: Dialog) => Boolean(d.peer && !d.side && limits.clear_direct);
