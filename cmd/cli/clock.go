@@ -51,7 +51,8 @@ type ClockAcceptCmd struct {
 
 // Help is what `kith clock accept --help` says below its first line.
 func (ClockAcceptCmd) Help() string {
-	return "Compare `kith clock` with another clock first: messages that have expired by the accepted time are deleted."
+	return "Examples:\n\n  kith clock\n  kith clock accept\n\n" +
+		"Compare `kith clock` with another clock first: messages that have expired by the accepted time are deleted."
 }
 
 // Run accepts it.

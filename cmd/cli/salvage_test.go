@@ -181,7 +181,7 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		}
 		must(t, (&RestoreCmd{Src: s.dir, Dest: to, Salvage: true, Older: true}).run(io.Discard, io.Discard))
 		acceptNewKeys(t, to)
-	again := serve(t, to)
+		again := serve(t, to)
 		again.say(t, "ann", id, "new")
 		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
