@@ -150,8 +150,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	deliver := n.outbound.Defer() // Events that wait may be of people who are erased again.
-	err = n.wire(registry, hub)
-	if err == nil {
+	if err = n.wire(registry, hub); err == nil {
 		err = n.eraseAgain()
 	}
 	if err != nil {
