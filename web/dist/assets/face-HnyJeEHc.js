@@ -1,1 +1,0 @@
-import{n as e}from"./acquaintances-BdLp5Crw.js";import{dt as t,tn as n}from"./first-BriRXYsV.js";import{c as r}from"./fetch-DKs_R9Ta.js";function i({user:i,file:a}){let o=n.peek(),{url:s}=r({ref:a,user_id:i,conversation_id:e(i)[0]?.conversation_id??(o.at===`chat`?o.conversation:void 0)},`small`);return s?t(`img`,{class:`own`,src:s,alt:``}):null}export{i as FacePhoto};

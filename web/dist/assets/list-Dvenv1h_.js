@@ -1,1 +1,0 @@
-export{n as askRemove}from"./list-D5eIYTLV.js";

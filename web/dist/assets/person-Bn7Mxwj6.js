@@ -1,1 +1,0 @@
-export{t as Person}from"./person-BCyr2o9m.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-B0iM4EgW.js";
