@@ -70,7 +70,7 @@ func (x FileFacts_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileFacts_Kind.Descriptor instead.
 func (FileFacts_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62, 0}
 }
 
 type BeginFileRequest struct {
@@ -1762,6 +1762,86 @@ func (*UseFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
 }
 
+type FileCopiedRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *FileCopiedRequest) Reset() {
+	*x = FileCopiedRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileCopiedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileCopiedRequest) ProtoMessage() {}
+
+func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileCopiedRequest.ProtoReflect.Descriptor instead.
+func (*FileCopiedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *FileCopiedRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type FileCopiedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileCopiedResponse) Reset() {
+	*x = FileCopiedResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileCopiedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileCopiedResponse) ProtoMessage() {}
+
+func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileCopiedResponse.ProtoReflect.Descriptor instead.
+func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+}
+
 type FileDueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1771,7 +1851,7 @@ type FileDueRequest struct {
 
 func (x *FileDueRequest) Reset() {
 	*x = FileDueRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1863,7 @@ func (x *FileDueRequest) String() string {
 func (*FileDueRequest) ProtoMessage() {}
 
 func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1876,7 @@ func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileDueRequest.ProtoReflect.Descriptor instead.
 func (*FileDueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FileDueRequest) GetId() uint64 {
@@ -1814,7 +1894,7 @@ type FileDueResponse struct {
 
 func (x *FileDueResponse) Reset() {
 	*x = FileDueResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1906,7 @@ func (x *FileDueResponse) String() string {
 func (*FileDueResponse) ProtoMessage() {}
 
 func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1919,7 @@ func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileDueResponse.ProtoReflect.Descriptor instead.
 func (*FileDueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
 }
 
 type ReviewFilesRequest struct {
@@ -1851,7 +1931,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1943,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1956,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -1894,7 +1974,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +1986,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +1999,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
 }
 
 type LocateFileRequest struct {
@@ -1931,7 +2011,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2023,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2036,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -1977,7 +2057,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2069,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2082,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2036,7 +2116,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2128,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2141,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2089,7 +2169,7 @@ type CarriesFileRequest struct {
 
 func (x *CarriesFileRequest) Reset() {
 	*x = CarriesFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2181,7 @@ func (x *CarriesFileRequest) String() string {
 func (*CarriesFileRequest) ProtoMessage() {}
 
 func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2194,7 @@ func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CarriesFileRequest.ProtoReflect.Descriptor instead.
 func (*CarriesFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CarriesFileRequest) GetConversationId() uint64 {
@@ -2148,7 +2228,7 @@ type CarriesFileResponse struct {
 
 func (x *CarriesFileResponse) Reset() {
 	*x = CarriesFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2240,7 @@ func (x *CarriesFileResponse) String() string {
 func (*CarriesFileResponse) ProtoMessage() {}
 
 func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2253,7 @@ func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CarriesFileResponse.ProtoReflect.Descriptor instead.
 func (*CarriesFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CarriesFileResponse) GetName() string {
@@ -2200,7 +2280,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2292,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2305,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2250,7 +2330,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2342,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2355,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
 }
 
 type DetachPageRequest struct {
@@ -2288,7 +2368,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2380,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2393,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2338,7 +2418,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2430,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2443,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 type ForgetFilesPageRequest struct {
@@ -2376,7 +2456,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2468,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2481,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -2426,7 +2506,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2438,7 +2518,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2531,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 type CloseOnceRequest struct {
@@ -2463,7 +2543,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2555,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2568,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -2506,7 +2586,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2518,7 +2598,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2531,7 +2611,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 type ShelveRequest struct {
@@ -2545,7 +2625,7 @@ type ShelveRequest struct {
 
 func (x *ShelveRequest) Reset() {
 	*x = ShelveRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2557,7 +2637,7 @@ func (x *ShelveRequest) String() string {
 func (*ShelveRequest) ProtoMessage() {}
 
 func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2570,7 +2650,7 @@ func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelveRequest.ProtoReflect.Descriptor instead.
 func (*ShelveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ShelveRequest) GetContent() string {
@@ -2602,7 +2682,7 @@ type ShelveResponse struct {
 
 func (x *ShelveResponse) Reset() {
 	*x = ShelveResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2694,7 @@ func (x *ShelveResponse) String() string {
 func (*ShelveResponse) ProtoMessage() {}
 
 func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2707,7 @@ func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelveResponse.ProtoReflect.Descriptor instead.
 func (*ShelveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 type UnshelveRequest struct {
@@ -2640,7 +2720,7 @@ type UnshelveRequest struct {
 
 func (x *UnshelveRequest) Reset() {
 	*x = UnshelveRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2732,7 @@ func (x *UnshelveRequest) String() string {
 func (*UnshelveRequest) ProtoMessage() {}
 
 func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2745,7 @@ func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnshelveRequest.ProtoReflect.Descriptor instead.
 func (*UnshelveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UnshelveRequest) GetContent() string {
@@ -2690,7 +2770,7 @@ type UnshelveResponse struct {
 
 func (x *UnshelveResponse) Reset() {
 	*x = UnshelveResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2782,7 @@ func (x *UnshelveResponse) String() string {
 func (*UnshelveResponse) ProtoMessage() {}
 
 func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2795,7 @@ func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnshelveResponse.ProtoReflect.Descriptor instead.
 func (*UnshelveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 type ShelvedRequest struct {
@@ -2728,7 +2808,7 @@ type ShelvedRequest struct {
 
 func (x *ShelvedRequest) Reset() {
 	*x = ShelvedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2820,7 @@ func (x *ShelvedRequest) String() string {
 func (*ShelvedRequest) ProtoMessage() {}
 
 func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2833,7 @@ func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedRequest.ProtoReflect.Descriptor instead.
 func (*ShelvedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ShelvedRequest) GetShelf() string {
@@ -2780,7 +2860,7 @@ type ShelvedResponse struct {
 
 func (x *ShelvedResponse) Reset() {
 	*x = ShelvedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2792,7 +2872,7 @@ func (x *ShelvedResponse) String() string {
 func (*ShelvedResponse) ProtoMessage() {}
 
 func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2805,7 +2885,7 @@ func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedResponse.ProtoReflect.Descriptor instead.
 func (*ShelvedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShelvedResponse) GetObject() string {
@@ -2831,7 +2911,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +2923,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +2936,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -2875,7 +2955,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +2967,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +2980,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -2921,7 +3001,7 @@ type FileHeld struct {
 
 func (x *FileHeld) Reset() {
 	*x = FileHeld{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3013,7 @@ func (x *FileHeld) String() string {
 func (*FileHeld) ProtoMessage() {}
 
 func (x *FileHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3026,7 @@ func (x *FileHeld) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileHeld.ProtoReflect.Descriptor instead.
 func (*FileHeld) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FileHeld) GetRef() string {
@@ -2966,7 +3046,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3058,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3071,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3021,7 +3101,7 @@ type FileFacts struct {
 
 func (x *FileFacts) Reset() {
 	*x = FileFacts{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3033,7 +3113,7 @@ func (x *FileFacts) String() string {
 func (*FileFacts) ProtoMessage() {}
 
 func (x *FileFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3046,7 +3126,7 @@ func (x *FileFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileFacts.ProtoReflect.Descriptor instead.
 func (*FileFacts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FileFacts) GetKind() FileFacts_Kind {
@@ -3142,7 +3222,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3234,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3247,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -3266,7 +3346,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3278,7 +3358,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3291,7 +3371,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -3329,7 +3409,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3421,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3434,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Attached) GetRefs() []string {
@@ -3396,7 +3476,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3408,7 +3488,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3421,7 +3501,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -3438,7 +3518,7 @@ func (x *OpenedOnce) GetDevice() string {
 	return ""
 }
 
-// A FileSender has sent files of their own to this conversation.
+// A FileSender owns files that were sent or forwarded to this conversation.
 type FileSender struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3447,7 +3527,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3539,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3552,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 // A ShelvedContent names the object that all files with one content share. It says nothing about people.
@@ -3487,7 +3567,7 @@ type ShelvedContent struct {
 
 func (x *ShelvedContent) Reset() {
 	*x = ShelvedContent{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3579,7 @@ func (x *ShelvedContent) String() string {
 func (*ShelvedContent) ProtoMessage() {}
 
 func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3592,7 @@ func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedContent.ProtoReflect.Descriptor instead.
 func (*ShelvedContent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ShelvedContent) GetObject() string {
@@ -3547,7 +3627,7 @@ type ShelfSize struct {
 
 func (x *ShelfSize) Reset() {
 	*x = ShelfSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3559,7 +3639,7 @@ func (x *ShelfSize) String() string {
 func (*ShelfSize) ProtoMessage() {}
 
 func (x *ShelfSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3572,7 +3652,7 @@ func (x *ShelfSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfSize.ProtoReflect.Descriptor instead.
 func (*ShelfSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ShelfSize) GetBytes() uint64 {
@@ -3690,7 +3770,10 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x0eUseFileRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x11\n" +
-	"\x0fUseFileResponse\" \n" +
+	"\x0fUseFileResponse\"<\n" +
+	"\x11FileCopiedRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
+	"\x12FileCopiedResponse\" \n" +
 	"\x0eFileDueRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\x11\n" +
 	"\x0fFileDueResponse\"*\n" +
@@ -3800,9 +3883,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
 	"OpenedOnce\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:R\x9a\xb5\x18N\b\xa3\x02\x1a$to let them open a picture only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"t\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:R\x9a\xb5\x18N\b\xa3\x02\x1a$to let them open a picture only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"Z\n" +
 	"\n" +
-	"FileSender:f\x9a\xb5\x18b\b\xa4\x02\x1a:to find the messages with their files when they are erased*\x18conversations/<id>/files0\x01@\x01J\x01\x03X\x01\"\x8a\x01\n" +
+	"FileSender:L\x9a\xb5\x18H\b\xa4\x02\x1a:to find the messages with their files when they are erased0\x01@\x01J\x01\x03X\x01\"\x8a\x01\n" +
 	"\x0eShelvedContent\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
@@ -3810,7 +3893,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\tShelfSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\x94\x12\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xe5\x12\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -3830,7 +3913,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x05Judge\x12\x19.kith.v1.JudgeFileRequest\x1a\x1a.kith.v1.JudgeFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Rescan\x12\x1a.kith.v1.RescanFileRequest\x1a\x1b.kith.v1.RescanFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12F\n" +
-	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12F\n" +
+	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12F\n" +
 	"\x03Due\x12\x17.kith.v1.FileDueRequest\x1a\x18.kith.v1.FileDueResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12P\n" +
 	"\x06Locate\x12\x1a.kith.v1.LocateFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
@@ -3860,7 +3944,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileFacts_Kind)(0),             // 0: kith.v1.FileFacts.Kind
 	(OwnFile_State)(0),              // 1: kith.v1.OwnFile.State
@@ -3896,58 +3980,60 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*DescribeFilesResponse)(nil),   // 31: kith.v1.DescribeFilesResponse
 	(*UseFileRequest)(nil),          // 32: kith.v1.UseFileRequest
 	(*UseFileResponse)(nil),         // 33: kith.v1.UseFileResponse
-	(*FileDueRequest)(nil),          // 34: kith.v1.FileDueRequest
-	(*FileDueResponse)(nil),         // 35: kith.v1.FileDueResponse
-	(*ReviewFilesRequest)(nil),      // 36: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),     // 37: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),       // 38: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),      // 39: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),         // 40: kith.v1.FindFileRequest
-	(*CarriesFileRequest)(nil),      // 41: kith.v1.CarriesFileRequest
-	(*CarriesFileResponse)(nil),     // 42: kith.v1.CarriesFileResponse
-	(*ReserveFilesRequest)(nil),     // 43: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),    // 44: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),       // 45: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),      // 46: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),  // 47: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil), // 48: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),        // 49: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),       // 50: kith.v1.CloseOnceResponse
-	(*ShelveRequest)(nil),           // 51: kith.v1.ShelveRequest
-	(*ShelveResponse)(nil),          // 52: kith.v1.ShelveResponse
-	(*UnshelveRequest)(nil),         // 53: kith.v1.UnshelveRequest
-	(*UnshelveResponse)(nil),        // 54: kith.v1.UnshelveResponse
-	(*ShelvedRequest)(nil),          // 55: kith.v1.ShelvedRequest
-	(*ShelvedResponse)(nil),         // 56: kith.v1.ShelvedResponse
-	(*DiscardedRequest)(nil),        // 57: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),       // 58: kith.v1.DiscardedResponse
-	(*FileHeld)(nil),                // 59: kith.v1.FileHeld
-	(*ObjectDiscarded)(nil),         // 60: kith.v1.ObjectDiscarded
-	(*FileFacts)(nil),               // 61: kith.v1.FileFacts
-	(*OwnFile)(nil),                 // 62: kith.v1.OwnFile
-	(*FileSpace)(nil),               // 63: kith.v1.FileSpace
-	(*Attached)(nil),                // 64: kith.v1.Attached
-	(*OpenedOnce)(nil),              // 65: kith.v1.OpenedOnce
-	(*FileSender)(nil),              // 66: kith.v1.FileSender
-	(*ShelvedContent)(nil),          // 67: kith.v1.ShelvedContent
-	(*ShelfSize)(nil),               // 68: kith.v1.ShelfSize
-	(*Event)(nil),                   // 69: kith.v1.Event
+	(*FileCopiedRequest)(nil),       // 34: kith.v1.FileCopiedRequest
+	(*FileCopiedResponse)(nil),      // 35: kith.v1.FileCopiedResponse
+	(*FileDueRequest)(nil),          // 36: kith.v1.FileDueRequest
+	(*FileDueResponse)(nil),         // 37: kith.v1.FileDueResponse
+	(*ReviewFilesRequest)(nil),      // 38: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),     // 39: kith.v1.ReviewFilesResponse
+	(*LocateFileRequest)(nil),       // 40: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),      // 41: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),         // 42: kith.v1.FindFileRequest
+	(*CarriesFileRequest)(nil),      // 43: kith.v1.CarriesFileRequest
+	(*CarriesFileResponse)(nil),     // 44: kith.v1.CarriesFileResponse
+	(*ReserveFilesRequest)(nil),     // 45: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),    // 46: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),       // 47: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),      // 48: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),  // 49: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil), // 50: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),        // 51: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),       // 52: kith.v1.CloseOnceResponse
+	(*ShelveRequest)(nil),           // 53: kith.v1.ShelveRequest
+	(*ShelveResponse)(nil),          // 54: kith.v1.ShelveResponse
+	(*UnshelveRequest)(nil),         // 55: kith.v1.UnshelveRequest
+	(*UnshelveResponse)(nil),        // 56: kith.v1.UnshelveResponse
+	(*ShelvedRequest)(nil),          // 57: kith.v1.ShelvedRequest
+	(*ShelvedResponse)(nil),         // 58: kith.v1.ShelvedResponse
+	(*DiscardedRequest)(nil),        // 59: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),       // 60: kith.v1.DiscardedResponse
+	(*FileHeld)(nil),                // 61: kith.v1.FileHeld
+	(*ObjectDiscarded)(nil),         // 62: kith.v1.ObjectDiscarded
+	(*FileFacts)(nil),               // 63: kith.v1.FileFacts
+	(*OwnFile)(nil),                 // 64: kith.v1.OwnFile
+	(*FileSpace)(nil),               // 65: kith.v1.FileSpace
+	(*Attached)(nil),                // 66: kith.v1.Attached
+	(*OpenedOnce)(nil),              // 67: kith.v1.OpenedOnce
+	(*FileSender)(nil),              // 68: kith.v1.FileSender
+	(*ShelvedContent)(nil),          // 69: kith.v1.ShelvedContent
+	(*ShelfSize)(nil),               // 70: kith.v1.ShelfSize
+	(*Event)(nil),                   // 71: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileFacts.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	69, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	62, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	61, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
+	71, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	64, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	63, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	62, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	64, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	61, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
+	63, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
 	0,  // 11: kith.v1.FileFacts.kind:type_name -> kith.v1.FileFacts.Kind
 	1,  // 12: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	61, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
+	63, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
 	2,  // 14: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	4,  // 15: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
 	7,  // 16: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
@@ -3963,49 +4049,51 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	28, // 26: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
 	30, // 27: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
 	32, // 28: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	34, // 29: kith.v1.Files.Due:input_type -> kith.v1.FileDueRequest
-	36, // 30: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	38, // 31: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	40, // 32: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	41, // 33: kith.v1.Files.Carries:input_type -> kith.v1.CarriesFileRequest
-	43, // 34: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	45, // 35: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	47, // 36: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	49, // 37: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	51, // 38: kith.v1.Files.Shelve:input_type -> kith.v1.ShelveRequest
-	53, // 39: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
-	55, // 40: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
-	57, // 41: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	3,  // 42: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 43: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 44: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 45: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 46: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 47: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 48: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 49: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 50: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 51: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 52: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 53: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
-	29, // 54: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	31, // 55: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 56: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	35, // 57: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
-	37, // 58: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	39, // 59: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	39, // 60: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	42, // 61: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
-	44, // 62: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	46, // 63: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	48, // 64: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	50, // 65: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	52, // 66: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
-	54, // 67: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
-	56, // 68: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
-	58, // 69: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	42, // [42:70] is the sub-list for method output_type
-	14, // [14:42] is the sub-list for method input_type
+	34, // 29: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	36, // 30: kith.v1.Files.Due:input_type -> kith.v1.FileDueRequest
+	38, // 31: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	40, // 32: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	42, // 33: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	43, // 34: kith.v1.Files.Carries:input_type -> kith.v1.CarriesFileRequest
+	45, // 35: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	47, // 36: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	49, // 37: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	51, // 38: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	53, // 39: kith.v1.Files.Shelve:input_type -> kith.v1.ShelveRequest
+	55, // 40: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
+	57, // 41: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
+	59, // 42: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	3,  // 43: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 44: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 45: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 46: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 47: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 48: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 49: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 50: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 51: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 52: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 53: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 54: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
+	29, // 55: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	31, // 56: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	33, // 57: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	35, // 58: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	37, // 59: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
+	39, // 60: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	41, // 61: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	41, // 62: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	44, // 63: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
+	46, // 64: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	48, // 65: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	50, // 66: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	52, // 67: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	54, // 68: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
+	56, // 69: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
+	58, // 70: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
+	60, // 71: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	43, // [43:72] is the sub-list for method output_type
+	14, // [14:43] is the sub-list for method input_type
 	14, // [14:14] is the sub-list for extension type_name
 	14, // [14:14] is the sub-list for extension extendee
 	0,  // [0:14] is the sub-list for field type_name
@@ -4024,7 +4112,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   67,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1993,7 +1993,7 @@ type Image struct {
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	Caption       string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
 	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash, to show until the picture has loaded.
-	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Each recipient can see it once: see Files.Open. It cannot be forwarded or edited.
+	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -315,6 +315,16 @@ func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
 	s.hasFiles(t, 1)
 }
 
+func TestUploadsThatBeganTogetherDoNotPassTheLimitOfTheTenant(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.tenant_file_bytes=150")
+	ann := s.sharer(t, "ann")
+	first, second := ann.begins(100), ann.begins(100)
+	ann.patches(first, 0, noise(100)).want(t, 204, "")
+	s.settled()
+	ann.patches(second, 0, noise(100)).want(t, 413, "no more room")
+	s.hasFiles(t, 1)
+}
+
 func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ann := s.sharer(t, "ann")

@@ -32,7 +32,10 @@ func (u *upload) finish() error {
 	if err := u.stored(err); err != nil {
 		return err
 	}
-	if _, err := call[*pb.FinishFileResponse](u.Depot, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); err != nil {
+	switch _, err := call[*pb.FinishFileResponse](u.Depot, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {
+	case err != nil && entity.Public(err).Code == entity.TooLarge:
+		return u.refuse(overLimit, err)
+	case err != nil:
 		return err
 	}
 	u.durable = u.row.Length

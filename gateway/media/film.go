@@ -10,13 +10,13 @@ import (
 	"sort"
 )
 
-// maxSamples bounds the samples of metadata in a film: an hour at 200 a second, in the bytes of
-// their largest table.
+// maxSamples bounds the samples of metadata in a film: an hour at 200 a second.
 const (
-	maxSamples    = 720_000
-	maxTableBytes = 12 + 12*maxSamples
+	maxSamples = 720_000
 	// filmMemoryBytes is what a film with so many samples and with maxBoxes takes.
 	filmMemoryBytes = 80 << 20
+	// A film with more than one in usualShare of either is costly.
+	usualShare = 32
 )
 
 // ErrNotFilm says that a file begins like an MP4 but is broken, or has too many parts to clean.
@@ -43,24 +43,24 @@ var metadataHandlers = []string{"meta", "camm"}
 // file keeps its size. It is left as it is if it has another format, or if the error is ErrNotFilm.
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
 func (c *Cleaner) Film(ctx context.Context, f *os.File) error {
-	if err := c.takeCore(ctx); err != nil {
+	if err := c.film(ctx, f, usualShare); !errors.Is(err, ErrNotFilm) {
 		return err
 	}
-	defer c.cores.Release(1)
-	need := min(filmMemoryBytes, c.budget())
-	if err := c.acquire(ctx, c.memory, need); err != nil {
-		return err
-	}
-	defer c.memory.Release(need)
-	return blankFilm(f)
+	return c.film(ctx, f, 1) // It may only have had too many parts for that.
 }
 
-func blankFilm(f *os.File) error {
+// film cleans a film that has at most a share of the most boxes and samples.
+func (c *Cleaner) film(ctx context.Context, f *os.File, share int) error {
+	end, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
+	if err != nil {
+		return err
+	}
+	defer end()
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)
 	}
-	w := &filmWalk{mp4: mp4{r: f, left: maxBoxes}, size: info.Size()}
+	w := &filmWalk{mp4: mp4{r: f, left: maxBoxes / share}, size: info.Size(), mostSamples: maxSamples / int64(share)}
 	if filmBrand(w.read(0, w.size, headBytes)) == "" {
 		return w.err
 	}
@@ -92,6 +92,7 @@ type filmWalk struct {
 	metadataTracks []box
 	samples        int64 // of those tracks
 	sampleBytes    int64
+	mostSamples    int64
 
 	renames []int64 // where a name becomes "free"
 	blanks  []span
@@ -155,7 +156,7 @@ func (w *filmWalk) keep(b box) {
 func (w *filmWalk) blankSamples(table box) {
 	content := func(name string, skip int64) []byte {
 		b := w.find(table, name)
-		return w.read(b.body+skip, b.end, maxTableBytes)
+		return w.read(b.body+skip, b.end, 24+12*w.mostSamples)
 	}
 	offsets, width := content("stco", 8), 4
 	if offsets == nil {
@@ -166,7 +167,7 @@ func (w *filmWalk) blankSamples(table box) {
 		return
 	}
 	each, left, sizes := int64(big.Uint32(sizes)), int64(big.Uint32(sizes[4:])), sizes[8:]
-	if w.samples += max(left, int64(len(offsets)/width), int64(len(runs)/12)); w.samples > maxSamples || each == 0 && int64(len(sizes)) < 4*left {
+	if w.samples += max(left, int64(len(offsets)/width), int64(len(runs)/12)); w.samples > w.mostSamples || each == 0 && int64(len(sizes)) < 4*left {
 		w.refuse("a track has too many samples, or no sizes for them")
 	}
 	var perChunk int64

@@ -41,7 +41,6 @@ type jpegWalk struct {
 	*plan
 	jfif         []byte
 	body         pieces
-	scans        int
 	profileBytes int
 	ycc          bool   // the decoder returns its planes as they are
 	restarts     bool   // scans have restart markers
@@ -110,7 +109,7 @@ func (w *jpegWalk) segment(marker byte, data []byte, from, to int64) error {
 		w.body.keep(from, to)
 		return w.frame(data, marker == markProgressive)
 	case marker == markScan:
-		if w.scans++; w.scans > maxScans {
+		if w.passes++; w.passes > maxScans {
 			return fmt.Errorf("%w: it has more than %d scans", ErrTooManyPixels, maxScans)
 		}
 		// The decoder of Go 1.26 miscounts the restarts in a scan of only such a component. So it
@@ -127,7 +126,7 @@ func (w *jpegWalk) segment(marker byte, data []byte, from, to int64) error {
 		w.body.keep(from, to)
 	case marker != markComment && (marker < markJFIF || marker > markLastApp):
 		return fmt.Errorf("it has the marker %#x, which browsers do not know", marker)
-	case w.scans > 0: // Browsers have decided how to show it by now.
+	case w.passes > 0: // Browsers have decided how to show it by now.
 	case marker == markJFIF && hasAt(data, 0, "JFIF\x00") && len(data) >= 12:
 		w.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Its thumbnail has 0 × 0 pixels.
 	case marker == markExif && hasAt(data, 0, exifPrefix) && w.orientation == 0:

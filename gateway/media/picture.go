@@ -35,6 +35,10 @@ const (
 	// DefaultMemoryBytes is enough for the usual kinds of pictures with MaxPixels. The dearest,
 	// such as a progressive JPEG with full colour, need 15 bytes a pixel and stop at about 30 million.
 	DefaultMemoryBytes = 512 << 20
+	// A picture is costly if it needs more memory than a photo of 16 megapixels, or more passes over a pixel
+	// than a progressive JPEG of 12.
+	costlyBytes  = 100 << 20
+	costlyPasses = 130_000_000
 	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
@@ -72,19 +76,15 @@ type Cleaner struct {
 	// that needs more on its own is too large. The default is DefaultMemoryBytes.
 	MemoryBytes int64
 
-	once          sync.Once
-	cores, memory *semaphore.Weighted
-	waiting       atomic.Int32
+	once                  sync.Once
+	cores, memory, costly *semaphore.Weighted
+	waiting               atomic.Int32
 }
 
 // Picture writes to dst the picture in src without its metadata, and then its thumbnails. The same
 // src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
 // dst or ctx is returned as such, and never as ErrNotPicture.
 func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (PictureInfo, error) {
-	if err := c.takeCore(ctx); err != nil {
-		return PictureInfo{}, err
-	}
-	defer c.cores.Release(1)
 	in := &source{ctx: ctx, r: src, size: size}
 	p, err := walk(in)
 	if err != nil || in.err != nil {
@@ -94,10 +94,11 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 	if need > c.budget() {
 		return PictureInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
-	if err := c.acquire(ctx, c.memory, need); err != nil {
+	end, err := c.take(ctx, need, need > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses)
+	if err != nil {
 		return PictureInfo{}, err
 	}
-	defer c.memory.Release(need)
+	defer end()
 	first, err := p.firstFrame(in)
 	if err != nil || in.err != nil {
 		return PictureInfo{}, in.blame(err)
@@ -113,12 +114,33 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 	return info, nil
 }
 
-func (c *Cleaner) takeCore(ctx context.Context) error {
+// take waits for a core and for memory. Of costly files only one at a time may wait for those, so that a
+// usual one waits for no more than that, however many people send them.
+func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (end func(), err error) {
 	c.once.Do(func() {
 		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
-		c.memory = semaphore.NewWeighted(c.budget())
+		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
 	})
-	return c.acquire(ctx, c.cores, 1)
+	type claim struct {
+		of *semaphore.Weighted
+		n  int64
+	}
+	claims, taken := []claim{{c.cores, 1}, {c.memory, memory}}, 0
+	if costly {
+		claims = append([]claim{{c.costly, 1}}, claims...)
+	}
+	end = func() {
+		for _, one := range claims[:taken] {
+			one.of.Release(one.n)
+		}
+	}
+	for ; taken < len(claims); taken++ {
+		if err := c.acquire(ctx, claims[taken].of, claims[taken].n); err != nil {
+			end()
+			return nil, err
+		}
+	}
+	return end, nil
 }
 
 func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryBytes) }
@@ -147,6 +169,7 @@ type plan struct {
 	frames      int
 	framePixels int64
 	segments    int
+	passes      int // over its pixels, if there are several
 
 	clean pieces // the picture without metadata
 

@@ -476,3 +476,23 @@ func processorTime(b *testing.B) time.Duration {
 	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
+
+func TestAUsualPictureWaitsForOneCostlyPictureAtMost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, order := &Cleaner{Cores: 1}, make(chan bool, 11)
+		for i := range cap(order) {
+			go func() {
+				end, err := c.take(t.Context(), 1, i < 10)
+				must(t, err)
+				order <- i < 10
+				time.Sleep(time.Second)
+				end()
+			}()
+			synctest.Wait()
+		}
+		if first, second := <-order, <-order; !first || second {
+			t.Errorf("the first two were costly: %t, %t; want the usual one second", first, second)
+		}
+		time.Sleep(time.Minute)
+	})
+}

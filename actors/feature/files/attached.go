@@ -8,6 +8,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 const (
@@ -60,9 +61,29 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 	attached.Put(tx, pb.AttachedKey{Seq: seq}, row)
 	tellOwners(tx, row.Refs, false)
-	if me := (pb.FileSenderKey{User: tx.Caller().Number}); ownedBy(tx, row, me.User) && !senders.Has(tx, me) {
-		senders.Put(tx, me, &pb.FileSender{})
+	for _, ref := range row.Refs {
+		owner, _ := parseRef(tx, ref)
+		if key := (pb.FileSenderKey{User: owner}); owner != 0 && !senders.Has(tx, key) {
+			senders.Put(tx, key, &pb.FileSender{})
+			if owner != tx.Caller().Number { // Otherwise their dialog leads here.
+				tx.Tell(userOf(tx, owner), &pb.FileCopiedRequest{ConversationId: tx.Self().ID})
+			}
+		}
 	}
+}
+
+// copied runs on the owner of a file.
+func copied(tx *entity.Tx, req *pb.FileCopiedRequest) (*pb.FileCopiedResponse, error) {
+	if there := entity.Conversation(tx.Self().Tenant, req.ConversationId); user.Accounts.Has(tx) {
+		user.Leads(tx, there)
+	} else {
+		user.Forgotten(tx, there)
+	}
+	return &pb.FileCopiedResponse{}, nil
+}
+
+func userOf(v entity.Viewer, number uint64) entity.Ref {
+	return entity.Ref{Tenant: v.Self().Tenant, Kind: pb.Kind_USER, ID: number}
 }
 
 func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
@@ -79,15 +100,15 @@ func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 func tellOwners(tx *entity.Tx, refs []string, ended bool) {
 	for _, ref := range refs {
 		if owner, id := parseRef(tx, ref); owner != 0 {
-			tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: owner}, &pb.UseFileRequest{Id: id, Ended: ended})
+			tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: ended})
 		}
 	}
 }
 
-func ownedBy(v entity.Viewer, row *pb.Attached, user uint64) bool {
+func ownedBy(v entity.Viewer, row *pb.Attached, person uint64) bool {
 	return slices.ContainsFunc(row.Refs, func(ref string) bool {
 		owner, _ := parseRef(v, ref)
-		return owner == user
+		return owner == person
 	})
 }
 

@@ -49,6 +49,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.After(edited),
 	entity.After(revoked),
 	entity.After(expired),
+	entity.Command(copied),
 	entity.Command(detachPage),
 	entity.Command(reserve),
 	entity.Before(forgotten),
@@ -85,7 +86,7 @@ var (
 		In:    map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
 		About: "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
 	tenantBytes = entity.NewCount("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 1 << 60,
-		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them."})
+		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Unfinished ones count when they end."})
 	maxUploads = entity.NewCount("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Least: 1, Most: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
 	uploadLife = entity.NewSpan("upload_life", day, entity.Setting[time.Duration]{Least: time.Hour, Most: 7 * day,

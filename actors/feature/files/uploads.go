@@ -83,6 +83,9 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	if err != nil {
 		return nil, err
 	}
+	if err := requireShelfRoom(tx, f.Length); err != nil { // Many may have begun when there was room for one.
+		return nil, err
+	}
 	f.State, f.Received, f.ClaimedMime, f.Facts = pb.OwnFile_READY, f.Length, "", req.Facts
 	f.Content = hex.EncodeToString(tx.Seal("file contents", string(req.Hash))[:contentBytes])
 	if Scanned.Of(tx) {

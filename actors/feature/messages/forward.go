@@ -192,16 +192,13 @@ func lends(tx *entity.Tx, seq uint64) bool {
 // takeBack runs in the conversation of a copy, and revokes the copy. The event does not name
 // the person who revoked the original, because they may not be a member here.
 func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
-	if !conversation.Stands(tx, req.Seq) {
-		return &pb.TakeBackResponse{}, nil
-	}
-	// The files of an erased person go in any case, and with them what a message says about them.
-	if sent := tx.Event(req.Seq).Body.(*pb.MessageSent); req.OnlyName && len(conversation.Files(sent.Content)) == 0 {
-		sent = sent.CloneVT()
+	switch {
+	case !req.OnlyName:
+		conversation.TakeBack(tx, req.Seq)
+	case conversation.Stands(tx, req.Seq):
+		sent := tx.Event(req.Seq).Body.(*pb.MessageSent).CloneVT()
 		sent.Forwarded.By = ""
 		tx.Rewrite(req.Seq, sent)
-	} else {
-		conversation.TakeBack(tx, req.Seq)
 	}
 	return &pb.TakeBackResponse{}, nil
 }

@@ -46,6 +46,8 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	switch wait := time.UnixMilli(row.At).Sub(tx.Now()); {
 	case wait <= 0:
 		return entity.Errorf(entity.Invalid, "the time must be in the future")
+	case row.Content.GetImage().GetOnce(): // By then the conversation may be too large for it.
+		return entity.Errorf(entity.Invalid, "a picture that opens once cannot be scheduled")
 	case wait > most:
 		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.Period(most))
 	}

@@ -1687,7 +1687,7 @@ export interface Image {
   caption?: string;
   /** A ThumbHash, to show until the picture has loaded. */
   blur?: string;
-  /** Each recipient can see it once: see Files.Open. It cannot be forwarded or edited. */
+  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
   once?: boolean;
 }
 
