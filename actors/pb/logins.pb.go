@@ -2554,6 +2554,7 @@ type KnownDevice struct {
 	Reminder          *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                                               // Its first sign-in, until the owner has accepted it some hours later.
 	AcceptedBy        []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"`                         // Devices that have, but are in doubt themselves.
 	NumberConfirmedAt int64                  `protobuf:"varint,12,opt,name=number_confirmed_at,json=numberConfirmedAt,proto3" json:"number_confirmed_at,omitempty"` // When it has last had a code for the phone number.
+	ConfirmedWith     uint32                 `protobuf:"varint,13,opt,name=confirmed_with,json=confirmedWith,proto3" json:"confirmed_with,omitempty"`               // The id of the credential that it has proved at confirmed_at.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2672,11 +2673,20 @@ func (x *KnownDevice) GetNumberConfirmedAt() int64 {
 	return 0
 }
 
+func (x *KnownDevice) GetConfirmedWith() uint32 {
+	if x != nil {
+		return x.ConfirmedWith
+	}
+	return 0
+}
+
 // A BegunWait is that of a device after an unusual sign-in. It stays when the device is signed out.
 type BegunWait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds, like the other.
+	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds, like the other. 0: it begins again.
 	KeptUntil     int64                  `protobuf:"varint,2,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
+	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`         // The id of the credential that the device has proved.
+	Objected      bool                   `protobuf:"varint,4,opt,name=objected,proto3" json:"objected,omitempty"` // It was called a stranger.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2723,6 +2733,20 @@ func (x *BegunWait) GetKeptUntil() int64 {
 		return x.KeptUntil
 	}
 	return 0
+}
+
+func (x *BegunWait) GetRank() uint32 {
+	if x != nil {
+		return x.Rank
+	}
+	return 0
+}
+
+func (x *BegunWait) GetObjected() bool {
+	if x != nil {
+		return x.Objected
+	}
+	return false
 }
 
 // A UsedProof cannot be used again.
@@ -2783,12 +2807,11 @@ func (x *UsedProof) GetDevice() string {
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`          // Unix milliseconds, like the others.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                          // It can undo the change.
-	KeptUntil     int64                  `protobuf:"varint,4,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"` // Later than that if it has: so long it gets no new time.
-	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`                      // There was a second password that it could not undo.
-	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`           // The device.
-	Since         int64                  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`                          // When the change began with a second password; 0: at left_at.
+	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like the others.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                 // It can undo the change.
+	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`             // There was a second password that it could not undo.
+	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`  // The device.
+	Since         int64                  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`                 // When the change began with a second password; 0: at left_at.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2840,13 +2863,6 @@ func (x *FormerName) GetLeftAt() int64 {
 func (x *FormerName) GetUntil() int64 {
 	if x != nil {
 		return x.Until
-	}
-	return 0
-}
-
-func (x *FormerName) GetKeptUntil() int64 {
-	if x != nil {
-		return x.KeptUntil
 	}
 	return 0
 }
@@ -3192,7 +3208,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xd9\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -3209,28 +3225,28 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xbb\x01\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt\x12+\n" +
+	"\x0econfirmed_with\x18\r \x01(\rB\x04\xb0\xb5\x18\x01R\rconfirmedWith:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xf7\x01\n" +
 	"\tBegunWait\x12\x17\n" +
 	"\aends_at\x18\x01 \x01(\x03R\x06endsAt\x12\x1d\n" +
 	"\n" +
-	"kept_until\x18\x02 \x01(\x03R\tkeptUntil:v\x9a\xb5\x18r\b\x9b\x02\x1aFto keep a stolen device from making their new one wait again and again*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01r\n" +
+	"kept_until\x18\x02 \x01(\x03R\tkeptUntil\x12\x18\n" +
+	"\x04rank\x18\x03 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank\x12 \n" +
+	"\bobjected\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\bobjected:v\x9a\xb5\x18r\b\x9b\x02\x1aFto keep a stolen device from making their new one wait again and again*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01r\n" +
 	"kept_until\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xe8\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xca\x02\n" +
 	"\n" +
 	"FormerName\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x17\n" +
 	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1d\n" +
-	"\n" +
-	"kept_until\x18\x04 \x01(\x03R\tkeptUntil\x12\x1e\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1e\n" +
 	"\aguarded\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\aguarded\x12\x1d\n" +
 	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy\x12\x1a\n" +
-	"\x05since\x18\a \x01(\x03B\x04\xb0\xb5\x18\x01R\x05since:|\x9a\xb5\x18x\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\n" +
-	"kept_until\"\xba\x01\n" +
+	"\x05since\x18\a \x01(\x03B\x04\xb0\xb5\x18\x01R\x05since:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05\"\xba\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +

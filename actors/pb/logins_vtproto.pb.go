@@ -930,6 +930,7 @@ func (m *KnownDevice) CloneVT() *KnownDevice {
 	r.SeenAt = m.SeenAt
 	r.Reminder = m.Reminder.CloneVT()
 	r.NumberConfirmedAt = m.NumberConfirmedAt
+	r.ConfirmedWith = m.ConfirmedWith
 	if rhs := m.AcceptedBy; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -953,6 +954,8 @@ func (m *BegunWait) CloneVT() *BegunWait {
 	r := new(BegunWait)
 	r.EndsAt = m.EndsAt
 	r.KeptUntil = m.KeptUntil
+	r.Rank = m.Rank
+	r.Objected = m.Objected
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -990,7 +993,6 @@ func (m *FormerName) CloneVT() *FormerName {
 	r.Credential = m.Credential.CloneVT()
 	r.LeftAt = m.LeftAt
 	r.Until = m.Until
-	r.KeptUntil = m.KeptUntil
 	r.Guarded = m.Guarded
 	r.LeftBy = m.LeftBy
 	r.Since = m.Since
@@ -3398,6 +3400,11 @@ func (m *KnownDevice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ConfirmedWith != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConfirmedWith))
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.NumberConfirmedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NumberConfirmedAt))
 		i--
@@ -3514,6 +3521,21 @@ func (m *BegunWait) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Objected {
+		i--
+		if m.Objected {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
+	if m.Rank != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Rank))
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.KeptUntil != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.KeptUntil))
 		i--
@@ -3623,11 +3645,6 @@ func (m *FormerName) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		}
 		i--
 		dAtA[i] = 0x28
-	}
-	if m.KeptUntil != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.KeptUntil))
-		i--
-		dAtA[i] = 0x20
 	}
 	if m.Until != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Until))
@@ -4581,6 +4598,9 @@ func (m *KnownDevice) SizeVT() (n int) {
 	if m.NumberConfirmedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NumberConfirmedAt))
 	}
+	if m.ConfirmedWith != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConfirmedWith))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4596,6 +4616,12 @@ func (m *BegunWait) SizeVT() (n int) {
 	}
 	if m.KeptUntil != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.KeptUntil))
+	}
+	if m.Rank != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Rank))
+	}
+	if m.Objected {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4633,9 +4659,6 @@ func (m *FormerName) SizeVT() (n int) {
 	}
 	if m.Until != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Until))
-	}
-	if m.KeptUntil != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.KeptUntil))
 	}
 	if m.Guarded {
 		n += 2
@@ -9861,6 +9884,25 @@ func (m *KnownDevice) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ConfirmedWith", wireType)
+			}
+			m.ConfirmedWith = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ConfirmedWith |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -9950,6 +9992,45 @@ func (m *BegunWait) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Rank", wireType)
+			}
+			m.Rank = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Rank |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Objected", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Objected = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10173,25 +10254,6 @@ func (m *FormerName) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Until |= int64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-		case 4:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field KeptUntil", wireType)
-			}
-			m.KeptUntil = 0
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				m.KeptUntil |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -271,3 +271,15 @@ func TestLongCodesAreFewToo(t *testing.T) {
 	}
 	w.stranger(7).refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 }
+
+func TestAnsweredCodesKeepNobodyOutForMoreThanAnHour(t *testing.T) {
+	w := newWorld(t, "code_pause", time.Duration(0))
+	for i := range 11 {
+		w.stranger(i).signIn(annMail)
+	}
+	for i := range 2 {
+		w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
+		w.pass(time.Hour)
+		w.stranger(20 + i).signIn(annMail)
+	}
+}

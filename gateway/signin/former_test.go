@@ -248,19 +248,32 @@ func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
 	laptop.signsInWith("MAIL a…@example.org", "SECOND_PASSWORD ")
 }
 
-func TestAFightOverAnAddressEnds(t *testing.T) {
-	w, ann := settled(t, annMail)
-	for i := range 3 {
-		ann.confirms(annMail).adds(newMail)
-		w.pass(2 * day)
-		eve := w.stranger(i).undoes(annMail)
-		eve.refused(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}, entity.Denied)
-		ann.disowns(eve)
+func TestAnAddressHasAWayBackEachTime(t *testing.T) {
+	for name, change := range map[string]func(*app) *app{
+		"replaced":                 func(eve *app) *app { return eve.adds(eveMail) },
+		"behind a second password": (*app).locks,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, phone := settled(t, annMail)
+			phone.confirms(annMail).adds(eveMail).undoes(annMail).adds(newNumber).pass(8 * day)
+			change(w.app().signIn(newNumber)).do(allOthers())
+			w.pass(6 * day)
+			w.app().undoes(annMail).inside(phone, true)
+		})
 	}
-	w.pass(day)
-	ann.confirms(annMail).adds(newMail)
-	eve := w.stranger(4)
-	eve.refused(eve.undoing(annMail), entity.Expired)
+}
+
+func TestTheOlderNameEndsAFightBySigningAllOthersOut(t *testing.T) {
+	w, ann := settled(t, annMail)
+	ann.confirms(annMail).adds(newNumber).pass(8 * day)
+	eve := w.app().signIn(newNumber)
+	eve.removes(pb.Credential_MAIL)
+	eve.do(allOthers())
+	w.pass(time.Minute)
+	ann.undoes(annMail).pass(day)
+	ann.confirms(annMail).removes(pb.Credential_PHONE)
+	ann.do(allOthers())
+	eve.refused(eve.undoing(newNumber), entity.Expired)
 }
 
 func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
@@ -293,17 +306,6 @@ func TestASecondPasswordGuardsAfterAWeek(t *testing.T) {
 	if asked := eve.finish(eve.undoing(annMail)).GetSecondFactor(); asked == nil || asked.Undo {
 		t.Errorf("whoever reads the mailbox gets %v, want to be asked for it", asked)
 	}
-}
-
-func TestAFightOverASecondPasswordEnds(t *testing.T) {
-	w, ann := settled(t, annMail)
-	for i := range 3 {
-		ann.confirms(annMail).locks().pass(3 * day)
-		ann.disowns(w.stranger(i).undoes(annMail))
-	}
-	w.pass(day)
-	ann.confirms(annMail).locks()
-	w.stranger(4).undoes(annMail).inside(ann, false)
 }
 
 func TestAnUndoTakesBackADeletionThatWaits(t *testing.T) {

@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -18,7 +19,8 @@ import (
 var games = flag.Int("games", 60, "how many random thieves try to keep an account")
 
 // A game has a thief who makes random moves: first with the owner's phone and all its codes, then for some days
-// with what they have gained. Then the owner always does the same, and the thief must never get in again.
+// with what they have gained, perhaps after weeks in which the owner's oldest name works.
+// Then the owner always does the same, and the thief must never get in again.
 type game struct {
 	*world
 	*rand.Rand
@@ -63,13 +65,28 @@ func (g *game) play(seed int) {
 	}
 	g.user, g.devices = phone.tokens.UserId, []*app{phone, phone.links()}
 	g.pass(8 * day)
+	oldest := g.look().Credentials[0]
 
 	g.provable = slices.Concat(g.owners, g.owners, g.thiefs)
 	for range 1 + g.IntN(12) {
 		g.move()
 		g.pass(time.Duration(g.IntN(5)) * time.Minute)
 	}
+	if oldest.Way != pb.Credential_PROVIDER && g.IntN(4) == 0 {
+		g.usesUpCodes(oldest)
+	}
 	g.provable, g.story = g.thiefs, append(g.story, "no more codes")
+	g.pass(time.Hour)
+	if !slices.ContainsFunc(g.look().Former, func(f *pb.FormerName) bool { return f.Credential.Id == oldest.Id }) && g.IntN(4) > 0 {
+		if !g.enters(g.app(), g.owners[0], &pb.FinishSignInRequest{NoUndo: true}) {
+			g.t.Fatal("the oldest name neither works nor has a way back")
+		}
+		g.pass(time.Duration(7+g.IntN(10)) * day)
+		g.story = append(g.story, "the owner has noticed nothing")
+		if g.IntN(2) == 0 {
+			g.strikes(oldest)
+		}
+	}
 	for range g.IntN(4) {
 		g.pass(time.Duration(g.IntN(36)) * time.Hour)
 		g.move()
@@ -88,6 +105,9 @@ func (g *game) play(seed int) {
 				g.t.Fatalf("the thief is back with %s", name)
 			}
 		}
+	}
+	if pb.FindCredential(g.look().Credentials, pb.Credential_PASSWORD, "") != nil {
+		g.t.Fatal("the thief's password is still there")
 	}
 	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{NoUndo: true}) {
 		g.t.Fatal("the owner has lost their name")
@@ -118,7 +138,19 @@ func (g *game) move() {
 	i, name := g.IntN(len(g.devices)), g.provable[g.IntN(len(g.provable))]
 	eve, what, err := g.devices[i], "", error(nil)
 	try := func(req proto.Message) { _, err = eve.try(req) }
-	switch n := g.IntN(16); {
+	switch n := g.IntN(20); {
+	case n == 16:
+		what = "sets a password"
+		g.confirm(eve)
+		err = eve.directly(&pb.KeepCredentialRequest{Proved: g.password(pb.Credential_PASSWORD)})
+	case n > 16:
+		own := g.thiefs[g.IntN(len(g.thiefs))]
+		what = "removes the first credential, undoes with " + name + " and adds " + own
+		g.confirm(eve)
+		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
+		try(&pb.RemoveCredentialRequest{Id: 1})
+		g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: g.user})
+		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
 	case n < 6:
 		what = "adds " + name
 		g.confirm(eve)
@@ -133,7 +165,7 @@ func (g *game) move() {
 	case n < 10:
 		what = "sets a second password"
 		g.confirm(eve)
-		err = eve.directly(&pb.KeepCredentialRequest{Proved: g.secondPassword()})
+		err = eve.directly(&pb.KeepCredentialRequest{Proved: g.password(pb.Credential_SECOND_PASSWORD)})
 	case n < 11:
 		what = "signs all others out"
 		try(allOthers())
@@ -153,11 +185,46 @@ func (g *game) move() {
 	g.story = append(g.story, fmt.Sprintf("%s device %d %s: %v", g.Now().Format("02 15:04"), i, what, err))
 }
 
+// strikes uses each name of the thief to remove the owner's oldest.
+func (g *game) strikes(oldest *pb.Credential) {
+	for _, name := range g.thiefs {
+		if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{NoUndo: true}) {
+			_, err := eve.try(&pb.RemoveCredentialRequest{Id: oldest.Id})
+			g.devices, g.story = append(g.devices, eve), append(g.story, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
+		}
+	}
+}
+
+// usesUpCodes answers all codes that unknown devices get for a name, the long ones too.
+func (g *game) usesUpCodes(c *pb.Credential) {
+	g.story = append(g.story, "uses up the codes")
+	v, who := &visit{Desk: g.Desk, ctx: g.t.Context()}, entity.Caller{Tenant: 1, Device: "thief"}
+	for range 200 {
+		id := g.Uint64()
+		begun, err := call[*pb.BeginAttemptResponse](v, who, &pb.BeginAttemptRequest{Name: c.Name, Id: id, Way: c.Way})
+		if err != nil {
+			return
+		}
+		_, err = call[proto.Message](v, who, &pb.TryCodeRequest{Name: c.Name, Id: cmp.Or(begun.LongId, id), Right: true})
+		must(g.t, err)
+	}
+	g.t.Fatal("the codes do not end")
+}
+
+// look returns what the server knows of the account.
+func (g *game) look() *pb.LookAtLoginResponse {
+	who := entity.Caller{Tenant: 1, User: g.user, Number: entity.UserNumber(1, g.user), Device: "observer"}
+	resp, err := call[*pb.LookAtLoginResponse](&visit{Desk: g.Desk, ctx: g.t.Context()}, who, &pb.LookAtLoginRequest{})
+	must(g.t, err)
+	return resp
+}
+
 // confirm proves all that the thief can on a device, and returns the credentials of its account.
 func (g *game) confirm(eve *app) []*pb.CredentialItem {
-	if eve.directly(&pb.ConfirmLoginRequest{Proved: g.secondPassword()}); eve.tokens.UserId != g.user {
+	if eve.directly(&pb.ConfirmLoginRequest{Proved: g.password(pb.Credential_SECOND_PASSWORD)}); eve.tokens.UserId != g.user {
 		return nil
 	}
+	eve.directly(&pb.ConfirmLoginRequest{Proved: g.password(pb.Credential_PASSWORD)})
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(g.provable))) {
 		reply, err := eve.try(&pb.ListCredentialsRequest{})
 		if err != nil {
@@ -170,9 +237,9 @@ func (g *game) confirm(eve *app) []*pb.CredentialItem {
 	return eve.list().Credentials
 }
 
-// secondPassword is the thief's, as the gateway passes it on. Hashing it would take most of the time.
-func (g *game) secondPassword() *pb.Proved {
-	return &pb.Proved{Id: g.Uint64(), Credential: &pb.Credential{Way: pb.Credential_SECOND_PASSWORD, Name: "the thief's"}}
+// password is the thief's, as the gateway passes it on. Hashing it would take most of the time.
+func (g *game) password(way pb.Credential_Way) *pb.Proved {
+	return &pb.Proved{Id: g.Uint64(), Credential: &pb.Credential{Way: way, Name: fmt.Sprint("the thief's ", way)}}
 }
 
 // enters reports whether a name gets a device into the owner's account. If it gets in nowhere, it stays where it is.

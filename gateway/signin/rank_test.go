@@ -132,7 +132,6 @@ func TestOnlyAProofMakesADeviceWaitAgain(t *testing.T) {
 		waits bool
 	}{
 		"signed out":                {func(phone, other *app) { phone.do(allOthers()) }, false},
-		"called a stranger":         {(*app).disowns, false},
 		"accepted and signed out":   {func(phone, other *app) { phone.accepts(other); phone.signOut(other) }, false},
 		"signed out after a proof":  {func(phone, other *app) { phone.confirms(annMail).signOut(other) }, true},
 		"signed out before a proof": {func(phone, other *app) { phone.signOut(other); phone.confirms(annMail) }, true},
@@ -170,4 +169,48 @@ func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
 	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Undo: true, NoUndo: true})
 	ann.inside(second, true)
 	ann.signsInWith("MAIL a…@example.org")
+}
+
+func TestAYoungerCredentialMakesNobodyWaitAgain(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).do(&pb.SetPasswordRequest{Password: password})
+	ann := w.stranger(1)
+	for i := range 2 {
+		ann.signIn(annMail).pass(13 * time.Hour)
+		phone.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
+		phone.signOut(ann)
+		phone.adds(fmt.Sprint("+44770090070", i)).pass(time.Minute)
+		phone.removes(pb.Credential_PHONE)
+	}
+	if ann.signIn(annMail).list().TrustedAt != 0 {
+		t.Error("the owner still waits")
+	}
+}
+
+func TestWhoeverIsCalledAStrangerWaitsAgainOnce(t *testing.T) {
+	w, phone := settled(t, annMail)
+	other := w.stranger(1).signIn(annMail)
+	for _, want := range []bool{true, false} {
+		phone.disowns(other)
+		w.pass(25 * time.Hour)
+		if waits := other.signIn(annMail).list().TrustedAt != 0; waits != want {
+			t.Fatalf("it waits: %v, want %v", waits, want)
+		}
+	}
+}
+
+func TestANameThatIsAddedAgainLeavesTheWayBackOfASettledOne(t *testing.T) {
+	w, phone := settled(t, annNumber)
+	phone.confirms(annNumber).adds(annMail).pass(8 * day)
+	phone.confirms(annNumber).adds(eveMail).adds(newNumber).adds(annNumber)
+	w.app().undoes(annMail).signsInWith("MAIL a…@example.org", "PHONE +44…23")
+}
+
+func TestANameThatLeavesWithAStrangerHasAWayBack(t *testing.T) {
+	w, old := settled(t, annMail)
+	phone := w.app().signIn(annMail).adds(annNumber)
+	w.pass(8 * day)
+	old.confirms(annMail).adds(eveMail).disowns(phone)
+	old.signsInWith("MAIL e…@thieves.example")
+	w.app().undoes(annNumber).inside(old, true)
 }

@@ -179,10 +179,16 @@ func (a *app) refused(req proto.Message, want entity.Code) string {
 func (a *app) code(to string) *pb.Proof {
 	a.t.Helper()
 	sent := a.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
+	if sent.LongCode {
+		return &pb.Proof{Challenge: sent.Challenge, Answer: sixteenDigits.FindString(a.Mailbox.Text())}
+	}
 	return &pb.Proof{Challenge: sent.Challenge, Answer: sixDigits.FindString(a.Mailbox.Text())}
 }
 
-var sixDigits = regexp.MustCompile(`\b\d{6}\b`)
+var (
+	sixDigits     = regexp.MustCompile(`\b\d{6}\b`)
+	sixteenDigits = regexp.MustCompile(`\b\d{4}( ?\d{4}){3}\b`)
+)
 
 func with(p *pb.Proof) *pb.FinishSignInRequest { return &pb.FinishSignInRequest{Proof: p} }
 

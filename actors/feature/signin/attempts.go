@@ -31,8 +31,10 @@ const (
 	maxGuesses = 10
 	// longCodeLife is how long all who ask get the same long code. 6 h: strangers cause four more a day.
 	longCodeLife = 6 * time.Hour
-	// maxLongCodes bounds those of a day. Only somebody who answers them can get more than four.
+	// maxLongCodes bounds those of a day that come without a pause. Only somebody who answers them can get more than four.
 	maxLongCodes = 6
+	// longCodePause is the time between later ones. 1 h: so long a thief who has answered them all keeps the owner out.
+	longCodePause = time.Hour
 	// maxAttempts bounds the room of a name's known devices, whatever their number. Then they count as unknown.
 	maxAttempts = 500
 )
@@ -90,16 +92,16 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 
 // beginLong returns the long code that is valid now, or begins one.
 func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResponse, error) {
-	sent := 0
+	sent, last := 0, int64(0)
 	for _, a := range row.Attempts {
 		if a.LongCode && !a.Answered && within(tx, a.At, longCodeLife) {
 			return &pb.BeginAttemptResponse{LongId: a.Id}, nil
 		}
 		if a.LongCode {
-			sent++
+			sent, last = sent+1, a.At
 		}
 	}
-	if sent >= maxLongCodes {
+	if sent >= maxLongCodes && within(tx, last, longCodePause) {
 		return nil, errTooMany()
 	}
 	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: id, At: tx.Now().UnixMilli(), LongCode: true})

@@ -78,7 +78,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		add(tx, c, req.Replaces)
 	default:
 		if len(listed(tx)) == 0 {
-			setConfirmed(tx) // They can go on to add more.
+			setConfirmed(tx, req.Proved) // They can go on to add more.
 		}
 		keepWaysBack(tx, c.Way)
 		replace(tx, c, req.Replaces)
@@ -128,8 +128,8 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
 	if back := returning(tx, c); back != nil {
-		c = back
-		outrank(tx, back)
+		c = back.Credential.CloneVT()
+		outrank(tx, c, back.LeftAt-undoFor.Of(tx).Milliseconds()) // This undoes nothing, so settled names keep theirs.
 	} else {
 		own.LastId++
 		c = c.CloneVT()

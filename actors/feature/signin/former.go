@@ -18,7 +18,8 @@ import (
 //  1. Nobody can renew a rank. A name that returns is the credential that it was, with its id and its time.
 //     The id ranks the names of an account, and the time the accounts of a name.
 //  2. A name has no way back against what outranks it. It gets none while it is new beside an older way in, and
-//     loses it when an older name returns, or when a server key changes any credential.
+//     loses it when an older name undoes a change or signs all other devices out, or when a server key changes
+//     any credential. Against all else it has one each time, so nothing younger displaces it for good.
 
 var undoFor = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
 	About: "is how long a mail address, a phone number or another service that was replaced or removed can undo that change, and what has followed it. " +
@@ -53,21 +54,11 @@ func keepWayBack(tx *entity.Tx, c *pb.Credential) {
 	}
 	now, until := tx.Now().UnixMilli(), tx.Now().Add(undoFor.Of(tx)).UnixMilli()
 	row := &pb.FormerName{
-		Credential: c, LeftAt: now, LeftBy: tx.Caller().Device, Until: until, KeptUntil: until,
+		Credential: c, LeftAt: now, LeftBy: tx.Caller().Device, Until: until,
 		Guarded: user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil,
 	}
-	if old, ok := formerNames.Get(tx, formerKey(row)); ok {
-		if row.Guarded && !old.Guarded && inTime(tx, old) { // The second password is a part of this change.
-			row.Guarded, row.Since = false, cmp.Or(old.Since, old.LeftAt)
-		}
-		// A name that has undone a change gets no new time, so that a fight ends. It does not lose the rest
-		// of its time either: a thief could use it up while they have the phone.
-		if old.KeptUntil > max(old.Until, now) {
-			row.Until, row.KeptUntil = old.Until, old.KeptUntil
-		}
-	}
-	if row.Until <= now {
-		return
+	if old, ok := formerNames.Get(tx, formerKey(row)); ok && row.Guarded && !old.Guarded && inTime(tx, old) {
+		row.Guarded, row.Since = false, cmp.Or(old.Since, old.LeftAt) // The second password is a part of this change.
 	}
 	formerNames.Put(tx, formerKey(row), row)
 	tellName(tx, row, row.Until)
@@ -83,19 +74,19 @@ func newcomer(tx *entity.Tx, c *pb.Credential) bool {
 		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id < c.Id && opens(other, named) })
 }
 
-// returning returns the credential that a name was before it left, or nil.
-func returning(v entity.Viewer, c *pb.Credential) *pb.Credential {
+// returning returns the row of a name that has left, or nil.
+func returning(v entity.Viewer, c *pb.Credential) *pb.FormerName {
 	for _, f := range formerNames.Scan(v, nil) {
 		if f.Credential.Name == c.Name && f.Credential.Way == c.Way {
-			return f.Credential.CloneVT()
+			return f
 		}
 	}
 	return nil
 }
 
-// outrank ends the ways back of the names that are younger than one that returns.
-func outrank(tx *entity.Tx, back *pb.Credential) {
-	endWaysBack(tx, func(f *pb.FormerName) bool { return f.Credential.Id > back.Id })
+// outrank ends the ways back of the names that are younger than another, and have come since a time.
+func outrank(tx *entity.Tx, older *pb.Credential, since int64) {
+	endWaysBack(tx, func(f *pb.FormerName) bool { return f.Credential.Id > older.Id && f.Credential.AddedAt >= since })
 }
 
 // overrule is called after a change of credentials. That of a server key is final.
@@ -156,11 +147,7 @@ func wayBack(v entity.Viewer, p *pb.Proved) *pb.FormerName {
 // undo brings a former name back, and removes what may be a thief's. They may have brought it just before the
 // change. Older devices stay, and are warned of the caller's like of any other: it may be the thief who calls.
 func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
-	f = f.CloneVT()
-	if current(tx, f) && f.KeptUntil == f.Until { // The caller may be a thief, who replaces the name next.
-		f.Until = tx.Now().Add(undoFor.Of(tx)).UnixMilli()
-	}
-	back, since := f.Credential, cmp.Or(f.Since, f.LeftAt)
+	back, since := f.Credential.CloneVT(), cmp.Or(f.Since, f.LeftAt)
 	for _, younger := range waysBack(tx) { // Their ways back end, so this one has to undo their changes, too.
 		if younger.Credential.Id > back.Id {
 			since = min(since, cmp.Or(younger.Since, younger.LeftAt))
@@ -178,14 +165,13 @@ func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
 			drop(tx, c)
 		}
 	}
-	outrank(tx, back)
+	outrank(tx, back, 0)
+	forgetWaits(tx, back.Id)
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool {
 		return d.AddedAt >= since || d.Reminder != nil && d.AddedAt >= since-undoFor.Of(tx).Milliseconds()
 	})...)
 	endConfirmations(tx)
 
-	f.KeptUntil = f.Until + undoFor.Of(tx).Milliseconds()
-	formerNames.Put(tx, formerKey(f), f)
 	if own := user.Credentials.Edit(tx); !current(tx, f) {
 		own.Credentials = append(own.Credentials, back)
 		user.Credentials.Put(tx, own)

@@ -11,7 +11,7 @@ import (
 // endConfirmations makes all other devices prove again who uses them: their last proof may be the reason
 // for a change of credentials.
 func endConfirmations(tx *entity.Tx) {
-	forgetWaits(tx)
+	forgetWaits(tx, callersRank(tx))
 	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
 		device := known.Edit(tx, key)
 		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.
@@ -27,12 +27,14 @@ func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
 // disown ends the device of a stranger, and later ones that the owner has not accepted. Following
 // ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
 func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
+	objectToWait(tx, pb.BegunWaitKey(stranger))
 	expel(tx, stranger)
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
 	mine, _ := known.Get(tx, thisDevice(tx))
 	for _, c := range slices.Backward(listed(tx)) {
 		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
 		if orphan && c.AddedAt > mine.GetAddedAt() && dispensable(tx, c) {
+			keepWayBack(tx, c)
 			drop(tx, c)
 		}
 	}

@@ -2,6 +2,7 @@ package signin
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -79,10 +80,10 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case req.Second != nil || way == pb.Credential_PASSKEY:
 		device.TrustedAt = 0
 	case len(entry.Doubts) > 1:
-		device.TrustedAt = beginWait(tx)
+		device.TrustedAt = beginWait(tx, rankOf(tx, req.First))
 	}
 	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
-		device.ConfirmedAt = tx.Now().UnixMilli()
+		device.ConfirmedAt, device.ConfirmedWith = tx.Now().UnixMilli(), rankOf(tx, req.First)
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
 	if user.Waits(tx, device) {
@@ -168,17 +169,36 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 		return nil, err
 	}
 	if noteNumber(tx, req.Proved); !onlyNumber {
-		setConfirmed(tx)
+		setConfirmed(tx, req.Proved)
 	}
 	return &pb.ConfirmLoginResponse{}, nil
 }
 
-func setConfirmed(tx *entity.Tx) {
-	forgetWaits(tx)
+func setConfirmed(tx *entity.Tx, p *pb.Proved) {
 	if device := known.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
-		device.ConfirmedAt = tx.Now().UnixMilli()
+		device.ConfirmedAt, device.ConfirmedWith = tx.Now().UnixMilli(), rankOf(tx, p)
 		remember(tx, device)
 	}
+	forgetWaits(tx, callersRank(tx))
+}
+
+// noRank is behind all credentials.
+const noRank = math.MaxUint32
+
+// rankOf returns the id of the credential of a proof. The lower one is the older one.
+func rankOf(v entity.Viewer, p *pb.Proved) uint32 {
+	return cmp.Or(pb.FindCredential(listed(v), p.Credential.Way, p.Credential.Name).GetId(), noRank)
+}
+
+// callersRank returns the rank of what the caller has lately proved. A server key is before all credentials.
+func callersRank(v entity.Viewer) uint32 {
+	switch device, _ := known.Get(v, thisDevice(v)); {
+	case v.Caller().Key() != "":
+		return 0
+	case confirmed(v):
+		return cmp.Or(device.GetConfirmedWith(), noRank)
+	}
+	return noRank
 }
 
 // judges reports whether the caller is asked about the unusual sign-in of a device. Only older ones
@@ -247,8 +267,12 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	if out.Replaced || requireTrusted(tx) != nil {
 		return nil
 	}
-	if confirmed(tx) {
-		forgetWaits(tx)
+	rank := callersRank(tx)
+	forgetWaits(tx, rank)
+	for _, c := range listed(tx) {
+		if out.DeviceId == "" && c.Id == rank && c.Way.Leads() { // So the older name ends a fight.
+			outrank(tx, c, 0)
+		}
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
