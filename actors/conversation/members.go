@@ -83,6 +83,10 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, from 
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled = tx.Head().Ordinal, false
 	m.Added = (info.Type == pb.Conversation_GROUP || info.Type == pb.Conversation_CHANNEL) && user != tx.Caller().User && tx.Caller().Key() == ""
+	if m.AddedBy = 0; m.Added {
+		by, _ := Member(tx, tx.Caller().User)
+		m.AddedBy = by.GetNumber()
+	}
 	m.Readable = open(m.Readable, from)
 	putMember(tx, key, m)
 	Present.Put(tx, pb.PresentKey(key), &pb.Present{From: m.Readable[len(m.Readable)-1].From})

@@ -37,6 +37,49 @@ func TestNobodyIsKeptInAGroup(t *testing.T) {
 	}
 }
 
+func TestStrangersSeeNoRoleOfSomebodyWhoWasOnlyAdded(t *testing.T) {
+	for _, kind := range []string{"channel", "open group", "closed group"} {
+		t.Run(kind, func(t *testing.T) {
+			s := newServer(t)
+			ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+			s.openDirect(ann, eve)
+			id := s.club(eve)
+			open := &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
+			switch kind {
+			case "channel":
+				id = do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
+			case "open group":
+				do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", open)
+			}
+			s.invite(eve, id, "ann")
+			do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
+			if _, refused := s.try(ann, "Privacy.Block", &pb.BlockRequest{UserId: "eve"}); refused != nil {
+				t.Fatal(refused)
+			}
+			if kind == "closed group" {
+				if _, refused := s.try(eve, "Groups.Change", open); refused == nil {
+					t.Error("eve has opened it with ann as an admin")
+				}
+				s.invite(eve, id, "bob")
+			} else {
+				if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+					t.Fatal("eve has made ann the owner")
+				}
+				if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+					t.Fatal("eve has left it to ann")
+				}
+			}
+			if s.enter(bob, id); kind == "channel" {
+				do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "bob", Role: pb.Role_ADMIN})
+			}
+			do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+			if got := do[*pb.GetGroupResponse](s, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: id}).Role; got != pb.Role_OWNER {
+				t.Errorf("bob, who has joined, is %v, want the heir", got)
+			}
+		})
+	}
+}
+
 func TestADeclinedInvitationReturnsOnlyFromSomebodyElse(t *testing.T) {
 	s := newServer(t)
 	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")

@@ -51,13 +51,34 @@ var ties = []tie{
 		}
 		return func() bool { return s.invitations(to) > 0 }
 	}},
-	{"group", func(s *server, from, to entity.Caller) func() bool {
+	{"group", func(s *server, from, to entity.Caller) func() bool { return s.isIn(to, s.club(from, to.User)) }},
+	{"answered group", func(s *server, from, to entity.Caller) func() bool {
 		group := s.club(from, to.User)
-		return func() bool {
-			_, refused := s.try(to, "Groups.Members", &pb.GroupMembersRequest{ConversationId: group})
-			return refused == nil
-		}
+		s.try(to, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("answer")})
+		return s.isIn(to, group)
 	}},
+	{"group without another tie", func(s *server, from, to entity.Caller) func() bool {
+		group := s.club(from, to.User)
+		s.try(from, "Friends.Remove", &pb.RemoveFriendRequest{UserId: to.User})
+		return s.isIn(to, group)
+	}},
+	{"group as its owner", func(s *server, from, to entity.Caller) func() bool {
+		group := s.club(from, to.User)
+		s.try(from, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: group, UserId: to.User, Role: pb.Role_OWNER})
+		return s.isIn(to, group)
+	}},
+	{"channel", func(s *server, from, to entity.Caller) func() bool {
+		channel := do[*pb.CreateChannelResponse](s, from, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
+		s.invite(from, channel, to.User)
+		return s.isIn(to, channel)
+	}},
+}
+
+func (s *server) isIn(c entity.Caller, group uint64) func() bool {
+	return func() bool {
+		_, refused := s.try(c, "Groups.Members", &pb.GroupMembersRequest{ConversationId: group})
+		return refused == nil
+	}
 }
 
 func (s *server) befriendIfHeard(from, to entity.Caller) {
@@ -114,7 +135,7 @@ func (c correction) stands(s *server, name string, said int) bool {
 // mayStay lists what outlasts a correction, although the right age would have prevented it.
 func (c correction) mayStay() bool {
 	chosen := c.ground == "friends" || c.tie.name == "accepted friendship" // Then the friend may do what friends may.
-	return c.tie.name == "answered chat" || c.tie.name == "group" || chosen && !c.posed()
+	return c.tie.name == "answered chat" || c.tie.name == "answered group" || chosen && !c.posed()
 }
 
 // mayEnd lists what a correction ends, although the right age would have allowed it.
@@ -155,6 +176,22 @@ func TestMinorsStopFollowingWhoHasPosedAsOne(t *testing.T) {
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
 	if got := s.followers(eve); !slices.Equal(got, []string{"ann"}) {
 		t.Errorf("eve has the followers %v, want only the adult", got)
+	}
+}
+
+func TestMinorsLeaveOnlyWhereWhoHasPosedAddedThemAndTheyAreSilent(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	lee, _ := s.born("lee", "2011-06-15")
+	s.befriendIfHeard(eve, kim)
+	s.befriendIfHeard(lee, kim)
+	s.befriendIfHeard(lee, eve)
+	silent, answered, ofLee := s.club(eve, "kim"), s.club(eve, "kim"), s.club(lee, "kim", "eve")
+	s.send(kim, answered, "hello")
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	if got := []bool{s.isIn(kim, silent)(), s.isIn(kim, answered)(), s.isIn(kim, ofLee)()}; !slices.Equal(got, []bool{false, true, true}) {
+		t.Errorf("kim is in the silent group, the answered one and that of lee: %v, want only the last two", got)
 	}
 }
 

@@ -339,8 +339,9 @@ type Member struct {
 	// Number of messages when they last joined. Earlier messages do not count as unread for
 	// them.
 	JoinedOrdinal uint64 `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
-	Added         bool   `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`       // Another person has added them. Then they know nobody here until they write.
-	Expelled      bool   `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"` // They were removed, so they cannot fetch files any more.
+	Added         bool   `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                     // Another person has added them. Then they know nobody here until they write.
+	Expelled      bool   `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`               // They were removed, so they cannot fetch files any more.
+	AddedBy       uint32 `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"` // Member number of that other person.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -436,6 +437,13 @@ func (x *Member) GetExpelled() bool {
 		return x.Expelled
 	}
 	return false
+}
+
+func (x *Member) GetAddedBy() uint32 {
+	if x != nil {
+		return x.AddedBy
+	}
+	return 0
 }
 
 // Present marks a current member. Rows of former members stay only in Member. The audience of
@@ -1135,7 +1143,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x84\x03\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xa5\x03\n" +
 	"\x06Member\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1145,7 +1153,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x05since\x18\x06 \x01(\x04R\x05since\x12%\n" +
 	"\x0ejoined_ordinal\x18\a \x01(\x04R\rjoinedOrdinal\x12\x14\n" +
 	"\x05added\x18\b \x01(\bR\x05added\x12 \n" +
-	"\bexpelled\x18\t \x01(\bB\x04\xb0\xb5\x18\x01R\bexpelled:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
+	"\bexpelled\x18\t \x01(\bB\x04\xb0\xb5\x18\x01R\bexpelled\x12\x1f\n" +
+	"\badded_by\x18\n" +
+	" \x01(\rB\x04\xb0\xb5\x18\x01R\aaddedBy:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
 	"\aPresent\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
 	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +

@@ -67,6 +67,7 @@ func (m *Member) CloneVT() *Member {
 	r.JoinedOrdinal = m.JoinedOrdinal
 	r.Added = m.Added
 	r.Expelled = m.Expelled
+	r.AddedBy = m.AddedBy
 	if rhs := m.Readable; rhs != nil {
 		tmpContainer := make([]*Interval, len(rhs))
 		for k, v := range rhs {
@@ -403,6 +404,11 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.AddedBy != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AddedBy))
+		i--
+		dAtA[i] = 0x50
 	}
 	if m.Expelled {
 		i--
@@ -1146,6 +1152,9 @@ func (m *Member) SizeVT() (n int) {
 	if m.Expelled {
 		n += 2
 	}
+	if m.AddedBy != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AddedBy))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1749,6 +1758,25 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Expelled = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AddedBy", wireType)
+			}
+			m.AddedBy = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AddedBy |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -2649,6 +2649,350 @@ func (*CountInvitationsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
+type ReviewJoinedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewJoinedRequest) Reset() {
+	*x = ReviewJoinedRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewJoinedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewJoinedRequest) ProtoMessage() {}
+
+func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
+func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *ReviewJoinedRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewJoinedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewJoinedResponse) Reset() {
+	*x = ReviewJoinedResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewJoinedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewJoinedResponse) ProtoMessage() {}
+
+func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
+func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+}
+
+type ReviewAddedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Minor         bool                   `protobuf:"varint,2,opt,name=minor,proto3" json:"minor,omitempty"`
+	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewAddedRequest) Reset() {
+	*x = ReviewAddedRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewAddedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewAddedRequest) ProtoMessage() {}
+
+func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
+func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *ReviewAddedRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ReviewAddedRequest) GetMinor() bool {
+	if x != nil {
+		return x.Minor
+	}
+	return false
+}
+
+func (x *ReviewAddedRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewAddedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewAddedResponse) Reset() {
+	*x = ReviewAddedResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewAddedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewAddedResponse) ProtoMessage() {}
+
+func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
+func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+}
+
+type UndoAddingRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has added the minor.
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                // Conversation id.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoAddingRequest) Reset() {
+	*x = UndoAddingRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoAddingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoAddingRequest) ProtoMessage() {}
+
+func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
+func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *UndoAddingRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *UndoAddingRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type UndoAddingResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoAddingResponse) Reset() {
+	*x = UndoAddingResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoAddingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoAddingResponse) ProtoMessage() {}
+
+func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
+func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+}
+
+type WithdrawMinorRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawMinorRequest) Reset() {
+	*x = WithdrawMinorRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawMinorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawMinorRequest) ProtoMessage() {}
+
+func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawMinorRequest.ProtoReflect.Descriptor instead.
+func (*WithdrawMinorRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *WithdrawMinorRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type WithdrawMinorResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawMinorResponse) Reset() {
+	*x = WithdrawMinorResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawMinorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawMinorResponse) ProtoMessage() {}
+
+func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawMinorResponse.ProtoReflect.Descriptor instead.
+func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+}
+
 type DissolvePageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
@@ -2658,7 +3002,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +3014,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +3027,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -2701,7 +3045,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +3057,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +3070,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 // GroupCreated is the first event of a group.
@@ -2739,7 +3083,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +3095,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +3108,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -2786,7 +3130,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +3142,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +3155,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -2831,7 +3175,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +3187,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +3200,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -2876,7 +3220,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +3232,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +3245,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -2922,7 +3266,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2934,7 +3278,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2947,7 +3291,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -2978,7 +3322,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3334,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3347,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3050,7 +3394,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3406,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3419,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -3088,7 +3432,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3444,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3457,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3134,7 +3478,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +3490,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +3503,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3179,7 +3523,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3535,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3548,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3226,7 +3570,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3582,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3595,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3288,7 +3632,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3644,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3657,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3356,7 +3700,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3368,7 +3712,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3381,7 +3725,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -3416,7 +3760,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3428,7 +3772,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3441,7 +3785,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -3469,7 +3813,7 @@ type GroupRations struct {
 
 func (x *GroupRations) Reset() {
 	*x = GroupRations{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3481,7 +3825,7 @@ func (x *GroupRations) String() string {
 func (*GroupRations) ProtoMessage() {}
 
 func (x *GroupRations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3494,7 +3838,7 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
 func (*GroupRations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GroupRations) GetInvitedUntil() int64 {
@@ -3688,7 +4032,22 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"/\n" +
 	"\x17CountInvitationsRequest\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count\"\x1a\n" +
-	"\x18CountInvitationsResponse\"+\n" +
+	"\x18CountInvitationsResponse\"-\n" +
+	"\x13ReviewJoinedRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x16\n" +
+	"\x14ReviewJoinedResponse\"[\n" +
+	"\x12ReviewAddedRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05minor\x18\x02 \x01(\bR\x05minor\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\x15\n" +
+	"\x13ReviewAddedResponse\"B\n" +
+	"\x11UndoAddingRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"\x14\n" +
+	"\x12UndoAddingResponse\"/\n" +
+	"\x14WithdrawMinorRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x17\n" +
+	"\x15WithdrawMinorResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
 	"\x14DissolvePageResponse\".\n" +
@@ -3749,7 +4108,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fGroupRations\x12#\n" +
 	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xbd\x11\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\x98\x14\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -3777,7 +4136,15 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
 	"\tUninvited\x12\x19.kith.v1.UninvitedRequest\x1a\x1a.kith.v1.UninvitedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
-	"\x0eInvitationEnds\x12\x1e.kith.v1.InvitationEndsRequest\x1a\x1f.kith.v1.InvitationEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\x0eInvitationEnds\x12\x1e.kith.v1.InvitationEndsRequest\x1a\x1f.kith.v1.InvitationEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"\fReviewJoined\x12\x1c.kith.v1.ReviewJoinedRequest\x1a\x1d.kith.v1.ReviewJoinedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
+	"\vReviewAdded\x12\x1b.kith.v1.ReviewAddedRequest\x1a\x1c.kith.v1.ReviewAddedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Q\n" +
+	"\n" +
+	"UndoAdding\x12\x1a.kith.v1.UndoAddingRequest\x1a\x1b.kith.v1.UndoAddingResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
+	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -3792,7 +4159,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),        // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),       // 1: kith.v1.CreateGroupResponse
@@ -3844,46 +4211,54 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*MayInviteResponse)(nil),         // 47: kith.v1.MayInviteResponse
 	(*CountInvitationsRequest)(nil),   // 48: kith.v1.CountInvitationsRequest
 	(*CountInvitationsResponse)(nil),  // 49: kith.v1.CountInvitationsResponse
-	(*DissolvePageRequest)(nil),       // 50: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),      // 51: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),              // 52: kith.v1.GroupCreated
-	(*MemberJoined)(nil),              // 53: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                // 54: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),             // 55: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),               // 56: kith.v1.RoleChanged
-	(*GroupChanged)(nil),              // 57: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),            // 58: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),             // 59: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),        // 60: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),           // 61: kith.v1.InvitationEnded
-	(*Ban)(nil),                       // 62: kith.v1.Ban
-	(*InvitedPerson)(nil),             // 63: kith.v1.InvitedPerson
-	(*Invitation)(nil),                // 64: kith.v1.Invitation
-	(*Adder)(nil),                     // 65: kith.v1.Adder
-	(*GroupRations)(nil),              // 66: kith.v1.GroupRations
-	(*Permissions)(nil),               // 67: kith.v1.Permissions
-	(JoinRule)(0),                     // 68: kith.v1.JoinRule
-	(Role)(0),                         // 69: kith.v1.Role
-	(Conversation_Type)(0),            // 70: kith.v1.Conversation.Type
+	(*ReviewJoinedRequest)(nil),       // 50: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),      // 51: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),        // 52: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),       // 53: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),         // 54: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),        // 55: kith.v1.UndoAddingResponse
+	(*WithdrawMinorRequest)(nil),      // 56: kith.v1.WithdrawMinorRequest
+	(*WithdrawMinorResponse)(nil),     // 57: kith.v1.WithdrawMinorResponse
+	(*DissolvePageRequest)(nil),       // 58: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),      // 59: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),              // 60: kith.v1.GroupCreated
+	(*MemberJoined)(nil),              // 61: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                // 62: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),             // 63: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),               // 64: kith.v1.RoleChanged
+	(*GroupChanged)(nil),              // 65: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),            // 66: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),             // 67: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),        // 68: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),           // 69: kith.v1.InvitationEnded
+	(*Ban)(nil),                       // 70: kith.v1.Ban
+	(*InvitedPerson)(nil),             // 71: kith.v1.InvitedPerson
+	(*Invitation)(nil),                // 72: kith.v1.Invitation
+	(*Adder)(nil),                     // 73: kith.v1.Adder
+	(*GroupRations)(nil),              // 74: kith.v1.GroupRations
+	(*Permissions)(nil),               // 75: kith.v1.Permissions
+	(JoinRule)(0),                     // 76: kith.v1.JoinRule
+	(Role)(0),                         // 77: kith.v1.Role
+	(Conversation_Type)(0),            // 78: kith.v1.Conversation.Type
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	67, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	68, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	67, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	68, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	69, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	70, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	75, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	76, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	75, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	76, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	77, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	78, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
 	6,  // 6: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	69, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	64, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	77, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	72, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	35, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	69, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	67, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	68, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	69, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	67, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	68, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	64, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	77, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	75, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	76, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	77, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	75, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	76, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	72, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,  // 17: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,  // 18: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,  // 19: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -3908,34 +4283,42 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	21, // 38: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
 	23, // 39: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
 	25, // 40: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	50, // 41: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,  // 42: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,  // 43: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,  // 44: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	8,  // 45: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	10, // 46: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	28, // 47: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	12, // 48: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	14, // 49: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	16, // 50: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	18, // 51: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	30, // 52: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	32, // 53: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	34, // 54: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	37, // 55: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	39, // 56: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	41, // 57: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	43, // 58: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	45, // 59: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	20, // 60: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	47, // 61: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
-	49, // 62: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
-	22, // 63: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	24, // 64: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	26, // 65: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	51, // 66: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	42, // [42:67] is the sub-list for method output_type
-	17, // [17:42] is the sub-list for method input_type
+	50, // 41: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	52, // 42: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	54, // 43: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	56, // 44: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
+	58, // 45: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,  // 46: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,  // 47: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,  // 48: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	8,  // 49: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	10, // 50: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	28, // 51: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	12, // 52: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	14, // 53: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	16, // 54: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	18, // 55: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	30, // 56: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	32, // 57: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	34, // 58: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	37, // 59: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	39, // 60: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	41, // 61: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	43, // 62: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	45, // 63: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	20, // 64: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	47, // 65: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
+	49, // 66: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
+	22, // 67: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	24, // 68: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	26, // 69: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	51, // 70: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	53, // 71: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	55, // 72: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	57, // 73: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
+	59, // 74: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	46, // [46:75] is the sub-list for method output_type
+	17, // [17:46] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -3955,7 +4338,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   67,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

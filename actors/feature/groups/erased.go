@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 
 	"kith/actors/conversation"
@@ -8,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// heirsLooked is the number of current and former members among whom the first one is looked for.
+// heirsLooked is the number of current and former members among whom an heir is looked for, and then that of current ones.
 const heirsLooked = 500
 
 // forgotten lets an erased person leave. If they were the owner and there is no heir, the conversation
@@ -51,27 +53,49 @@ func bequeath(tx *entity.Tx, leaving *pb.Member) bool {
 	return true
 }
 
-// heirOf returns the admin who has been there for the longest time. In a group without admins it is the
-// first member who is still there, and in such a channel nobody.
-func heirOf(tx *entity.Tx, owner *pb.Member) string {
-	var heir *pb.Member
-	for key := range conversation.Admins.Scan(tx, nil) {
-		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Number != owner.Number && (heir == nil || m.JoinedAt < heir.JoinedAt) {
-			heir = m
+// heirOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
+// where strangers would see them.
+func heirOf(tx *entity.Tx, owner *pb.Member) (heir string) {
+	for user := range heirs(tx) {
+		switch {
+		case user == owner.UserId:
+		case takesPart(tx, user):
+			return user
+		case heir == "" && !showsRoles(tx):
+			heir = user
 		}
 	}
-	if heir != nil || conversation.HidesMembers(tx) {
-		return heir.GetUserId()
-	}
-	looked := 0
-	for _, row := range conversation.Numbers.Scan(tx, nil) {
-		if _, here := conversation.Member(tx, row.UserId); here && row.UserId != owner.UserId {
-			return row.UserId
+	return heir
+}
+
+// heirs yields the admins, beginning with the one who has been there for the longest time. In a group, the
+// first members who are still there follow, and then some others.
+func heirs(tx *entity.Tx) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		var admins []*pb.Member
+		for key := range conversation.Admins.Scan(tx, nil) {
+			m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
+			admins = append(admins, m)
 		}
-		if looked++; looked == heirsLooked {
-			break
+		slices.SortStableFunc(admins, func(a, b *pb.Member) int { return cmp.Compare(a.JoinedAt, b.JoinedAt) })
+		for _, m := range admins {
+			if !yield(m.UserId) {
+				return
+			}
+		}
+		if conversation.HidesMembers(tx) {
+			return
+		}
+		looked := 0
+		for _, row := range conversation.Numbers.Scan(tx, nil) {
+			if _, here := conversation.Member(tx, row.UserId); here && !yield(row.UserId) {
+				return
+			}
+			if looked++; looked == heirsLooked {
+				others, _ := conversation.MembersAfter(tx, 0, heirsLooked)
+				slices.Values(others)(yield)
+				return
+			}
 		}
 	}
-	anybody, _ := conversation.MembersAfter(tx, 0, 2)
-	return slices.DeleteFunc(anybody, func(id string) bool { return id == owner.UserId })[0]
 }

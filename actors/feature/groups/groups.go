@@ -3,7 +3,7 @@
 //
 // groups.go creates groups and changes their settings, joining.go lets people in, invitations.go
 // asks those who decide for themselves, members.go lists people, changes their roles and removes
-// them, and bans.go keeps the bans.
+// them, bans.go keeps the bans, and minors.go takes back what a wrong age has allowed.
 package groups
 
 import (
@@ -35,6 +35,10 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.After(inviterBlocked),
 	entity.After(ageChanged),
 	entity.Before(rejudged),
+	entity.Command(reviewJoined),
+	entity.Command(reviewAdded),
+	entity.Command(undoAdding),
+	entity.Command(withdraw),
 	entity.After(added),
 	entity.Query(mayInvite),
 	entity.Command(countInvitations),
@@ -144,6 +148,9 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		if err := conversation.RequireRole(me, pb.Role_ADMIN, "change the "+conversation.Noun(old)+" settings"); err != nil {
 			return nil, err
 		}
+	}
+	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !mayShowAdmins(tx, me) {
+		return nil, entity.Errorf(entity.Denied, "the group cannot be opened while somebody has a role who has never written in it")
 	}
 	info := conversation.Info.Edit(tx)
 	apply(info, req)

@@ -37,7 +37,7 @@ const (
 	maxInviters = 16
 	// maxFromOne bounds the invitations that somebody has from one person, so that others still arrive.
 	maxFromOne = 10
-	// reviewedAtOnce is the number of invitations whose senders one Step looks at.
+	// reviewedAtOnce is the number of invitations, dialogs or members that one Step looks at.
 	reviewedAtOnce = 50
 )
 
@@ -231,26 +231,6 @@ func invitations(v *entity.View, _ *pb.InvitationsRequest) (*pb.InvitationsRespo
 // inviterBlocked ends the invitations from somebody whom the user has just blocked.
 func inviterBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
 	drop(tx, func(by string) bool { return by == said.UserId })
-	return nil
-}
-
-// ageChanged names those who have invited the user. The invitations that the user has sent are found through
-// their other ties: a minor gets them only from friends, or from people whose age does not matter.
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.Rejudged {
-		var people []string
-		for _, row := range received.Scan(tx, nil) {
-			people = append(people, row.By)
-		}
-		user.Rejudge(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))
-	}
-	return nil
-}
-
-func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
-	if unfit := user.Unfit(tx, req, pb.Act_INVITE); len(unfit) > 0 {
-		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
-	}
 	return nil
 }
 

@@ -84,7 +84,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
-	case conversation.HidesMembers(tx) && req.Role > them.Role && !mayShow(tx, them):
+	case showsRoles(tx) && req.Role > them.Role && !mayShow(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	mine := pb.Role_ADMIN
@@ -106,13 +106,37 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	return &pb.SetRoleResponse{}, nil
 }
 
-// mayShow reports whether the caller may give a role to a subscriber, whom everybody then sees. Whoever was only
-// added has not chosen the channel, so they have to be somebody whom the caller could add.
+// showsRoles reports whether strangers can see who runs the conversation.
+func showsRoles(v entity.Viewer) bool {
+	return conversation.HidesMembers(v) || conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN
+}
+
+// takesPart reports whether a user is a member who was not only added.
+func takesPart(v entity.Viewer, user string) bool {
+	return len(conversation.TakingPart(v, []string{user})) > 0
+}
+
+// mayShow reports whether the caller may give somebody a role that strangers see. Whoever was only
+// added has not chosen the conversation, so they have to be somebody whom the caller could add.
 func mayShow(tx *entity.Tx, them *pb.Member) bool {
-	if id := []string{them.UserId}; tx.Caller().Key() == "" && len(conversation.TakingPart(tx, id)) == 0 {
-		return len(askAll(tx, id, nil)) > 0
+	if tx.Caller().Key() == "" && !takesPart(tx, them.UserId) {
+		return len(askAll(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0
+}
+
+// mayShowAdmins reports whether the caller could add all others who have a role and were only added.
+func mayShowAdmins(tx *entity.Tx, me *pb.Member) bool {
+	if tx.Caller().Key() != "" || tx.Caller().IsTenant() {
+		return true
+	}
+	var silent []string
+	for key := range conversation.Admins.Scan(tx, nil) {
+		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Number != me.Number && !takesPart(tx, m.UserId) {
+			silent = append(silent, m.UserId)
+		}
+	}
+	return len(askAll(tx, silent, nil)) == len(silent)
 }
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {
@@ -174,7 +198,7 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 		return nil, err
 	}
 	if !bequeath(tx, me) {
-		return nil, entity.Errorf(entity.Denied, "make somebody else an admin before you leave, or dissolve the channel")
+		return nil, entity.Errorf(entity.Denied, "make somebody else the owner before you leave, or dissolve the %s", conversation.Noun(conversation.Of(tx)))
 	}
 	conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	reviewInvitations(tx, me)

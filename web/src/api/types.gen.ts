@@ -307,7 +307,8 @@ export interface Methods {
   'Groups.Decline': [DeclineInvitationRequest, DeclineInvitationResponse];
   /**
    * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
-   * place, or else a member. A channel needs such an admin.
+   * place, or else a member. A channel needs such an admin. Somebody who was only added and has never
+   * written inherits no channel or open group, and another group only if there is no other heir.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
@@ -324,7 +325,8 @@ export interface Methods {
   'Groups.Unban': [UnbanRequest, UnbanResponse];
   /**
    * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
-   * the owner, they become an admin, or a member if there is no room for another admin.
+   * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
+   * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */

@@ -1,0 +1,117 @@
+package groups
+
+import (
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// ageChanged names those who have invited the user. The invitations that the user has sent are found through
+// their other ties: a minor gets them only from friends, or from people whose age does not matter.
+// Who has added whom is known to the conversations.
+func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if !changed.Rejudged {
+		return nil
+	}
+	var people []string
+	for _, row := range received.Scan(tx, nil) {
+		people = append(people, row.By)
+	}
+	user.Rejudge(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))
+	tx.Continue(&pb.ReviewJoinedRequest{})
+	return nil
+}
+
+// reviewJoined includes what the user has left, because they may come back.
+func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedResponse, error) {
+	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	if err != nil {
+		return nil, err
+	}
+	account, _ := user.Accounts.Get(tx)
+	rows := 0
+	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
+		if d.Peer == "" {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId(), Minor: user.Minor(tx)})
+		}
+		if rows++; rows == limit {
+			tx.Continue(&pb.ReviewJoinedRequest{Cursor: entity.Cursor(key.Conversation)})
+			break
+		}
+	}
+	return &pb.ReviewJoinedResponse{}, nil
+}
+
+// reviewAdded names who has added a minor, or some of those whom an adult has added. Whoever has taken part has chosen to stay.
+func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
+	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	subject, here := conversation.Member(tx, req.UserId)
+	if err != nil || subject == nil || conversation.Of(tx).GetType() == pb.Conversation_PAGE {
+		return &pb.ReviewAddedResponse{}, err
+	}
+	var people []string
+	if !req.Minor {
+		page, cursor := conversation.MembersAfter(tx, after, limit)
+		people = slices.DeleteFunc(page, func(id string) bool {
+			m, _ := conversation.Member(tx, id)
+			return m.GetAddedBy() != subject.Number || takesPart(tx, id)
+		})
+		if cursor != "" {
+			tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor})
+		}
+	} else if by := conversation.Name(tx, subject.AddedBy); here && !takesPart(tx, req.UserId) && entity.ValidUserID(by) {
+		people = []string{by}
+	}
+	user.Rejudge(tx, entity.User(tx.Self().Tenant, req.UserId), people)
+	return &pb.ReviewAddedResponse{}, nil
+}
+
+// rejudged ends the user's invitations from some people, and takes back that these have added them.
+func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+	unfit := user.Unfit(tx, req, pb.Act_INVITE)
+	if len(unfit) > 0 {
+		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
+	}
+	for _, id := range unfit {
+		if adders.Has(tx, pb.AdderKey{User: entity.UserNumber(tx.Self().Tenant, id)}) {
+			tx.Continue(&pb.UndoAddingRequest{UserId: id})
+		}
+	}
+	return nil
+}
+
+func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingResponse, error) {
+	account, _ := user.Accounts.Get(tx)
+	row, _ := adders.Get(tx, pb.AdderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)})
+	rest := slices.DeleteFunc(slices.Sorted(slices.Values(row.GetConversationIds())), func(id uint64) bool { return id <= req.After })
+	if len(rest) > reviewedAtOnce {
+		rest = rest[:reviewedAtOnce]
+		tx.Continue(&pb.UndoAddingRequest{UserId: req.UserId, After: rest[len(rest)-1]})
+	}
+	for _, id := range rest {
+		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id}); !d.GetLeft() {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.WithdrawMinorRequest{UserId: account.GetUserId()})
+		}
+	}
+	return &pb.UndoAddingResponse{}, nil
+}
+
+// withdraw looks to the others as if the minor had left. If they were made the owner and there is no heir,
+// the conversation is dissolved.
+func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
+	minor, here := conversation.Member(tx, req.UserId)
+	if !here || takesPart(tx, req.UserId) {
+		return &pb.WithdrawMinorResponse{}, nil
+	}
+	if bequeath(tx, minor) {
+		conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: minor.UserId}), minor.UserId)
+	} else {
+		conversation.Dissolve(tx, &pb.GroupDissolved{})
+		tx.Continue(&pb.DissolvePageRequest{})
+	}
+	reviewInvitations(tx, minor)
+	return &pb.WithdrawMinorResponse{}, nil
+}
