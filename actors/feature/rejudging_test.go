@@ -140,8 +140,9 @@ func (c correction) mayStay() bool {
 
 // mayEnd lists what a correction ends, although the right age would have allowed it.
 func (c correction) mayEnd() bool {
-	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said // Nobody is asked for their age: the minor can ask again.
-	return c.posed() || ofMinor && (c.tie.name == "friend request" || c.tie.name == "friendship by rule")
+	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said                       // Nobody is asked for their age: the minor can ask again.
+	formerFriend := c.ground == "friends" && c.tie.name == "group without another tie" // They are judged as the stranger they are now.
+	return c.posed() || ofMinor && (c.tie.name == "friend request" || c.tie.name == "friendship by rule" || formerFriend)
 }
 
 func TestACorrectedAgeLeavesWhatTheRightOneWouldHaveAllowed(t *testing.T) {
