@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -326,16 +327,22 @@ func TestUploadsThatBeganTogetherDoNotPassTheLimitOfTheTenant(t *testing.T) {
 }
 
 func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
-	s := serve(t, t.TempDir())
+	dir := t.TempDir()
+	s := serve(t, dir)
+	ref := s.sharer(t, "ann").begins(9)
+	s.end(t)
+
+	var disk syscall.Statfs_t
+	must(t, syscall.Statfs(dir, &disk))
+	s = serve(t, dir, fmt.Sprint("storage.min_free_bytes=", disk.Bavail*uint64(disk.Bsize)/3*2))
 	ann := s.sharer(t, "ann")
-	ref := ann.begins(9)
-	s.depot.KeepFree = 1 << 62
 	ann.asks("POST", "/v1/uploads", noise(9)).want(t, 507, "no room for files")
 	ann.patches(ref, 0, noise(9)).want(t, 507, "no room for files")
 	s.hasProblem(t, "disk_full")
 	s.say(t, "ann", s.direct(t), "Messages go on.")
-	s.depot.KeepFree = 0
-	ann.patches(ref, 0, noise(9)).want(t, 204, "")
+	s.end(t)
+
+	serve(t, dir).sharer(t, "ann").patches(ref, 0, noise(9)).want(t, 204, "")
 }
 
 func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
