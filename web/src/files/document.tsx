@@ -10,6 +10,7 @@ import { me } from '../store/state.ts';
 import { bytes, t } from '../text/index.ts';
 import { download, isFinal, pause, troubleOf, type Trouble } from './fetch.ts';
 import type { Carrier } from './frame.tsx';
+import { endOf, noteEnd, recall } from './once.ts';
 import { howFar, Ring, troubleIcons } from './parts.tsx';
 import { say } from './words.ts';
 
@@ -47,22 +48,35 @@ export function Document({ content: { file }, conversation, message, sending, st
 /** Once looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
 export function Once({ conversation: conversation_id, message, sending }: Carrier) {
   const seq = message?.by === me.value ? undefined : message?.seq;
-  const may = useSignal(true);
+  const place = { conversation_id, seq };
+  const end = endOf(place);
+  const recalled = useSignal(false);
   const asked = useSignal(false);
   const request_id = useMemo(random, []); // A reply that was lost must not cost the only look.
+  useEffect(() => { if (seq) void recall(place).then(() => { recalled.value = true; }); }, [seq]);
   useEffect(() => {
-    if (seq && open.value) call('Files.Openable', { conversation_id, seq }).then((r) => { may.value = Boolean(r.yes) || asked.value; }, () => {});
-  }, [seq, open.value]);
+    if (!recalled.value || !open.value || end !== undefined) return;
+    call('Files.Openable', place).then((r) => { if (!r.yes && !asked.value) noteEnd(place, 0); }, () => {});
+  }, [recalled.value, open.value]);
+  useEffect(() => {
+    if (!end) return;
+    const timer = setTimeout(() => noteEnd(place, 0), end - Date.now());
+    return () => clearTimeout(timer);
+  }, [end]);
   const look = async () => {
     try {
-      const { viewOnce } = await import('./viewer.tsx');
-      asked.value = true;
-      await call('Files.Open', { conversation_id, seq, request_id });
-      viewOnce(conversation_id, message!);
+      const [{ viewOnce }] = await Promise.all([import('./viewer.tsx'), recall(place)]);
+      if (endOf(place) === undefined) {
+        asked.value = true;
+        const { seconds = 0 } = await call('Files.Open', { ...place, request_id });
+        noteEnd(place, Date.now() + seconds * 1000); // Until it has been shown, they can try again.
+      }
+      if (endOf(place)) viewOnce(conversation_id, message!);
     } catch (no) {
-      if (!isFinal(troubleOf(no))) { refusal.value = (no as Refused).passing === false ? (no as Refused).message : say.troubles.failed; return; }
+      if (isFinal(troubleOf(no))) noteEnd(place, 0);
+      else refusal.value = (no as Refused).passing === false ? (no as Refused).message : say.troubles.failed;
     }
-    may.value = asked.value = false;
   };
-  return <Line icon="once" name={t.photo} says={may.value ? say.once : say.opened} does={say.openOnce} sending={sending} act={seq && may.value ? look : undefined} />;
+  const says = seq && !recalled.value ? '' : end === 0 ? say.opened : say.once;
+  return <Line icon="once" name={t.photo} says={says} does={say.openOnce} sending={sending} act={recalled.value && end !== 0 ? look : undefined} />;
 }

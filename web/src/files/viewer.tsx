@@ -14,6 +14,7 @@ import { moment, t } from '../text/index.ts';
 import { captionOf } from './content.ts';
 import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
 import { Film } from './film.tsx';
+import { noteEnd } from './once.ts';
 import { Troubled, useAddress, useBlur } from './parts.tsx';
 import { earlier, later, slidesOf, type Slide } from './slides.ts';
 import { say } from './words.ts';
@@ -126,19 +127,21 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
   );
 }
 
-/** Fleeting has a picture that opens once for as long as it is on the screen, and in no cache. */
+/** Fleeting has a picture that opens once for as long as it is on the screen, and in no cache. The server gives it for a minute, which on a slow line is too short for the whole file. */
 function Fleeting({ place }: { place: FilePlace }) {
   const blob = useSignal<Blob | undefined>(undefined);
   const trouble = useSignal<Trouble | undefined>(undefined);
   useEffect(() => {
     const stop = new AbortController();
-    const get = () => fetchFile(place, '', stop.signal).then((b) => { blob.value = b; }, (no) => {
+    const get = () => fetchFile(place, 'medium', stop.signal).then((b) => { blob.value = b; noteEnd(place, 0); }, (no) => {
       trouble.value = troubleOf(no);
-      if (!isFinal(trouble.value) && !stop.signal.aborted) setTimeout(get, 1000); // There is only a minute.
+      if (isFinal(trouble.value)) noteEnd(place, 0);
+      else if (!stop.signal.aborted) setTimeout(get, 1000);
     });
     void get();
     return () => stop.abort();
   }, []);
   const src = useAddress(blob.value);
-  return src ? <img src={src} alt={t.photo} draggable={false} /> : <span role="status">{trouble.value && <span class="trouble">{isFinal(trouble.value) ? say.opened : trouble.value === 'failed' ? say.reconnecting : say.troubles[trouble.value]}</span>}</span>;
+  const says = !trouble.value ? say.loading : isFinal(trouble.value) ? say.opened : trouble.value === 'failed' ? say.reconnecting : say.troubles[trouble.value];
+  return src ? <img src={src} alt={t.photo} draggable={false} /> : <span role="status"><span class="trouble">{says}</span></span>;
 }

@@ -46,6 +46,7 @@ export const en = {
   zoomIn: 'Zoom in',
   zoomOut: 'Zoom out',
   toMessage: 'Go to the message',
+  loading: 'Loading…',
   reconnecting: 'Reconnecting…',
 
   // The files of a chat

@@ -44,6 +44,7 @@ export const ru: Words = {
   zoomIn: 'Увеличить',
   zoomOut: 'Уменьшить',
   toMessage: 'Перейти к сообщению',
+  loading: 'Загрузка…',
   reconnecting: 'Соединение…',
 
   kinds: { media: 'Фото и видео', documents: 'Документы', voice: 'Голосовые' },

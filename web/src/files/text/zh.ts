@@ -44,6 +44,7 @@ export const zh: Words = {
   zoomIn: '放大',
   zoomOut: '缩小',
   toMessage: '前往消息',
+  loading: '正在加载…',
   reconnecting: '正在重新连接…',
 
   kinds: { media: '照片和视频', documents: '文档', voice: '语音' },
