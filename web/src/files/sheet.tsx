@@ -52,17 +52,17 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
   const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksShowable(f.file)));
   const photos = tiles.length === all.length && all.every((f) => f.file.type.startsWith('image/'));
   const mayOnce = photos && all.length === 1 && Boolean(d.peer || (d.info?.type === 'GROUP' && !d.info.large));
+  const notOnce = once.value && !mayOnce; // Only the person takes that wish back.
   useEffect(() => {
     if (!offered.value.length) closeSheet();
     if (!asked.value || all.some((f) => !f.kind)) return;
     asked.value = false;
-    if (!all.length || (once.value && !mayOnce)) return;
+    if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // After the sheet has given the focus back.
     if (drafted) begin(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as Offered[], { caption: caption.value.trim(), documents: documents.value, once: once.value });
   }, [asked.value, offered.value]); // Who sends before all files are examined waits for that.
-  useEffect(() => { if (!mayOnce) once.value = false; }, [mayOnce]);
   useEffect(() => () => { if (!document.querySelector('.offered')) offered.value = []; }, []);
   const keys = (e: KeyboardEvent) => {
     if (e.key === 'Enter' && !e.shiftKey && !e.isComposing && !matchMedia('(pointer: coarse)').matches) { e.preventDefault(); asked.value = true; }
@@ -75,14 +75,15 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
           <ul>{offered.value.filter((f) => !tiles.includes(f)).map((f) => <Listed key={f.file} file={f.file} unshown={!documents.value && looksShowable(f.file)} />)}</ul>
           {leftOut.value && <p class="small wrong" role="alert">{say.tooMany(mostFiles)}</p>}
         </div>
-        {all.some((f) => f.kind !== 'document') && <ul class="rows">
+        {(once.value || all.some((f) => f.kind !== 'document')) && <ul class="rows">
           <Switch name={say.asDocuments} hint={say.asDocumentsSays} on={documents.value} set={(on) => { documents.value = on; }} />
-          {mayOnce && <Switch name={say.once} hint={say.onceSays} on={once.value} set={(on) => { once.value = on; }} />}
+          {(mayOnce || once.value) && <Switch name={say.once} hint={say.onceSays} on={once.value} set={(on) => { once.value = on; }} />}
         </ul>}
+        {notOnce && <p class="small wrong" role="alert">{say.notOnce}</p>}
         <label class="field tall"><textarea autofocus rows={1} dir="auto" maxLength={longestCaption} placeholder={say.caption} aria-label={say.caption} value={caption.value} onInput={(e) => { caption.value = e.currentTarget.value; }} onKeyDown={keys} /></label>
         <footer class="ends">
           <button type="button" class="button plain" onClick={() => askFor('', true, (files) => void offer(d, files, false))}><Icon name="plus" small />{say.addMore}</button>
-          <button class="button main" disabled={!all.length}>{t.send}</button>
+          <button class="button main" disabled={!all.length || notOnce}>{t.send}</button>
         </footer>
       </form>
     </Sheet>
