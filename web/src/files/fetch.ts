@@ -31,12 +31,26 @@ export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
 });
 whenGone(forget);
 
-/** fetchFile throws a Refused if the server says no. The browser's own cache stays out of it: signing out could not empty that. */
-export async function fetchFile({ ref, ...place }: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
+/** ask keeps the browser's own cache out of it: signing out could not empty that. */
+async function ask(method: 'GET' | 'HEAD', { ref, ...place }: FilePlace, size: Size, signal?: AbortSignal): Promise<Response> {
   const query = new URLSearchParams(Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
-  const get = (token?: string) => fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, { headers: { Authorization: `Bearer ${token}` }, cache: 'no-store', signal });
-  let answer = await get(session()?.token);
-  if (answer.status === 401 && renews()) answer = await get(await freshToken());
+  const get = (token?: string) => fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, { method, headers: { Authorization: `Bearer ${token}` }, cache: 'no-store', signal });
+  const answer = await get(session()?.token);
+  return answer.status === 401 && renews() ? get(await freshToken()) : answer;
+}
+
+/** An answer to HEAD has no body, so only its status says that a file is gone. */
+const finalCodes: Record<number, string> = { 403: 'denied', 404: 'not_found', 410: 'expired' };
+
+/** requireThere throws a Refused if the server no longer gives a file. Without an answer, what is here stays. */
+async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
+  const code = await ask('HEAD', place, size, signal).then(({ status }) => finalCodes[status], () => undefined);
+  if (code) throw new Refused(code, '');
+}
+
+/** fetchFile throws a Refused if the server says no. */
+export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
+  const answer = await ask('GET', place, size, signal);
   if (!answer.ok) throw new Refused((await answer.json() as { code: string }).code, '');
   return answer.blob();
 }
@@ -54,7 +68,7 @@ export async function download(file: FilePlace, name = '') {
   Object.assign(document.createElement('a'), { href: `${await linkTo(file)}&download`, download: name }).click();
 }
 
-/** useFile fetches a file while a size is given. It tries again by itself as long as that can help. */
+/** useFile fetches a file while a size is given. It tries again by itself as long as that can help. Nobody is told when a message's file is deleted, so it asks about one from the cache. */
 export function useFile(place: FilePlace | undefined, size: Size | undefined) {
   const key = JSON.stringify(place);
   const got = useSignal<{ key: string; entry?: Entry; trouble?: Trouble } | undefined>(undefined);
@@ -66,8 +80,12 @@ export function useFile(place: FilePlace | undefined, size: Size | undefined) {
     const stop = new AbortController();
     let timer = 0;
     const there = find(place, size);
-    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob))).then((entry) => { got.value = { key, entry }; }, (error) => {
+    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob))).then(async (entry) => {
+      got.value = { key, entry };
+      if (there && place.seq && open.value) await requireThere(place, size, stop.signal);
+    }).catch((error) => {
       if (stop.signal.aborted) return;
+      if (isFinal(troubleOf(error))) forget((p) => p.ref === place.ref && p.conversation_id === place.conversation_id && p.seq === place.seq);
       got.value = { key, entry, trouble: troubleOf(error) };
       if (open.value) timer = self.setTimeout(() => tries.value++, pause(tries.value + 1));
     });

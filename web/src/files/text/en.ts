@@ -63,7 +63,7 @@ export const en = {
   states: { UPLOADING: 'not complete', READY: '', HELD: 'being checked', REFUSED: 'refused' },
   delete: (name: string) => `Delete ${name}`,
   deleteAsk: 'Delete this file?',
-  deleteSays: (name: string) => `Nobody can open “${name}” any more. Messages that carry it stay. This cannot be undone.`,
+  deleteSays: (name: string) => `Nobody can load “${name}” any more. What others have already loaded or saved may stay with them. Messages that carry it stay, and so does the blurred preview of a picture. This cannot be undone.`,
   yourPhoto: 'Your photo',
   movePhoto: 'Drag it, or use the arrow keys, to choose the part that is shown',
   zoom: 'Zoom',

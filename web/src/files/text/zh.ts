@@ -59,7 +59,7 @@ export const zh: Words = {
   states: { UPLOADING: '未上传完', READY: '', HELD: '正在检查', REFUSED: '已被拒绝' },
   delete: (name) => `删除 ${name}`,
   deleteAsk: '删除此文件？',
-  deleteSays: (name) => `任何人都将无法再打开“${name}”，包含它的消息会保留。此操作无法撤销。`,
+  deleteSays: (name) => `任何人都将无法再加载“${name}”，但他人已加载或保存的内容可能仍会留存。包含它的消息和照片的模糊预览会保留。此操作无法撤销。`,
   yourPhoto: '你的照片',
   movePhoto: '拖动照片或使用方向键，选择要显示的部分',
   zoom: '缩放',
