@@ -2,8 +2,12 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { titleOf } from '../dialogs/list.tsx';
 import { Icon } from '../look/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { refusal } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
+import { t } from '../text/index.ts';
 import { alone, length } from './parts.tsx';
 import { sendVoice } from './send.ts';
 import { resampled } from './waveform.ts';
@@ -14,7 +18,8 @@ const [pace, shown, sent] = [60, 120, 100];
 /** What is shorter was a double click. After the longest the microphone is closed, for it was probably forgotten. Both in ms. */
 const [shortest, longest] = [400, 30 * 60_000];
 
-interface Recording { stop(): Promise<{ sound: Blob; ms: number; levels: number[] }> }
+interface Recorded { sound: Blob; ms: number; levels: number[] }
+interface Recording { stop(): Promise<Recorded> }
 
 async function record(heard: (levels: number[], ms: number) => void): Promise<Recording> {
   const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
@@ -31,7 +36,7 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
     if (performance.now() - began > longest) recorder.stop();
   }, pace);
   recorder.ondataavailable = (e) => pieces.push(e.data);
-  const stopped = new Promise<Awaited<ReturnType<Recording['stop']>>>((resolve) => {
+  const stopped = new Promise<Recorded>((resolve) => {
     recorder.onstop = () => { // Also when the microphone is unplugged.
       clearInterval(timer);
       for (const track of stream.getTracks()) track.stop();
@@ -43,17 +48,42 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
   return { stop: () => { if (recorder.state !== 'inactive') recorder.stop(); return stopped; } };
 }
 
+const send = (conversation: number, { sound, ms, levels }: Recorded) => sendVoice(conversation, sound, ms, btoa(String.fromCharCode(...resampled(levels, sent).map((l) => Math.round(l * 255)))));
+
+/** askAbout asks what becomes of a recording that the person has left without sending or discarding it. */
+function askAbout(conversation: number, recorded: Recorded) {
+  const d = dialog(conversation);
+  if (!d) return;
+  openSheet(() => (
+    <Sheet title={say.sendRecording}>
+      <p class="soft pad"><bdi>{titleOf(d)}</bdi> · {t.voice}, {length(recorded.ms)}</p>
+      <footer class="ends">
+        <button class="button" onClick={closeSheet}>{say.discardRecording}</button>
+        <button class="button main" onClick={() => { closeSheet(); send(conversation, recorded); }}>{t.send}</button>
+      </footer>
+    </Sheet>
+  ));
+}
+
 export function Recorder({ conversation, end }: { conversation: number; end: () => void }) {
   const now = useSignal({ levels: [] as number[], ms: 0 });
   const recording = useRef<Promise<Recording | void>>(undefined);
   const box = useRef<HTMLDivElement>(null);
+  const decided = useRef(false);
+  const stop = async (then?: typeof send) => {
+    if (decided.current || !recording.current) return;
+    decided.current = true;
+    const recorded = await (await recording.current)?.stop();
+    if (recorded?.sound.size && recorded.ms >= shortest) then?.(conversation, recorded);
+  };
+  const finish = (then?: typeof send) => { void stop(then); end(); };
   useEffect(() => {
     alone();
     recording.current = record((levels, ms) => { now.value = { levels: levels.slice(-shown), ms }; }).catch((error: Error) => {
       refusal.value = error.name === 'NotAllowedError' ? say.micRefused : say.noMic;
       end();
     });
-    return () => void recording.current!.then((r) => r?.stop());
+    return () => void stop(askAbout);
   }, []);
   useLayoutEffect(() => {
     const below = [...box.current!.parentElement!.querySelectorAll<HTMLElement>(':scope > :is(button, textarea)')];
@@ -61,17 +91,12 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
     for (const el of below) el.inert = true;
     return () => { for (const el of below) el.inert = false; below.at(-1)!.focus(); };
   }, []);
-  const send = async () => {
-    end();
-    const { sound, ms = 0, levels = [] } = await (await recording.current)?.stop() ?? {};
-    if (sound?.size && ms >= shortest) sendVoice(conversation, sound, ms, btoa(String.fromCharCode(...resampled(levels, sent).map((l) => Math.round(l * 255)))));
-  };
   return (
-    <div class="recorder" ref={box} role="group" aria-label={say.recording} onKeyDown={(e) => { if (e.key === 'Escape') { e.preventDefault(); end(); } }}>
-      <button type="button" class="icon" aria-label={say.discardRecording} title={say.discardRecording} onClick={end}><Icon name="bin" /></button>
+    <div class="recorder" ref={box} role="group" aria-label={say.recording} onKeyDown={(e) => { if (e.key === 'Escape') { e.preventDefault(); finish(); } }}>
+      <button type="button" class="icon" aria-label={say.discardRecording} title={say.discardRecording} onClick={() => finish()}><Icon name="bin" /></button>
       <i class={now.value.ms ? 'live on' : 'live'} /><span class="num" role="timer">{length(Math.floor(now.value.ms / 1000) * 1000)}</span>
       <span class="wave grow" dir="ltr">{now.value.levels.map((level, i) => <i key={i} class="on" style={{ height: `${3 + Math.min(1, level * 2) * 23}px` }} />)}</span>
-      <button type="button" class="icon send" aria-label={say.sendRecording} onClick={send}><Icon name="send" /></button>
+      <button type="button" class="icon send" aria-label={say.sendRecording} onClick={() => finish(send)}><Icon name="send" /></button>
     </div>
   );
 }
