@@ -10,13 +10,13 @@ import { hear } from '../store/sync.ts';
 import { find, forget, keep, type Entry, type Size } from './cache.ts';
 
 /** A Trouble is why a file is not there. */
-export type Trouble = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable';
+export type Trouble = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
 
 const troubles: Record<string, Trouble> = { conflict: 'checking', expired: 'deleted', not_found: 'deleted', denied: 'refused' };
 export const troubleOf = (error: unknown): Trouble => troubles[(error as Refused).code] ?? 'failed';
 
 /** isFinal says that asking again does not help. */
-export const isFinal = (trouble?: Trouble) => trouble === 'deleted' || trouble === 'refused';
+export const isFinal = (trouble?: Trouble) => trouble === 'deleted' || trouble === 'refused' || trouble === 'foreign';
 
 /** pause is how long to wait after so many failures, in ms. */
 export const pause = (failures: number) => Math.min(500 * 2 ** failures, 15_000);

@@ -56,7 +56,7 @@ export function Ring({ sending }: { sending: Sending }) {
   );
 }
 
-export const troubleIcons: Record<Trouble, IconName> = { checking: 'clock', deleted: 'bin', refused: 'lock', failed: 'retry', unplayable: 'warn' };
+export const troubleIcons: Record<Trouble, IconName> = { checking: 'clock', deleted: 'bin', refused: 'lock', failed: 'retry', unplayable: 'warn', foreign: 'warn' };
 
 export const Troubled = ({ trouble }: { trouble: Trouble }) => <span class="trouble"><Icon name={troubleIcons[trouble]} /><span>{say.troubles[trouble]}</span></span>;
 

@@ -28,6 +28,8 @@ interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: numbe
 export function Tile({ item, index, grow, stop, conversation, message, sending }: Props) {
   const image = item.image ?? item.video?.poster;
   const ref = image?.media?.ref;
+  const foreign = message && !(item.image ?? item.video)?.media?.ref?.startsWith('kith-'); // Another app knows what its ref means.
+  const ours = message && !foreign && ref?.startsWith('kith-');
   const box = useRef<HTMLButtonElement>(null);
   const size = useSignal<Size | undefined>(undefined);
   const far = useSignal(false); // Then the cache may drop its picture.
@@ -40,10 +42,10 @@ export function Tile({ item, index, grow, stop, conversation, message, sending }
     watch.observe(box.current!);
     return () => watch.disconnect();
   }, [ref]);
-  const { url, trouble, again } = useFile(message && !far.value && ref?.startsWith('kith-') ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
+  const { url, trouble, again } = useFile(ours && !far.value ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
   const src = useUnsent(sending, ref) ?? url;
-  const blur = useBlur(image?.blur);
-  const troubled = !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
+  const blur = useBlur(ours ? image?.blur : undefined); // Only that of an upload was made by the server.
+  const troubled = foreign ? 'foreign' : !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
   const name = item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo;
   const click = async () => {
     if (troubled) again();

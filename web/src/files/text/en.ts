@@ -38,7 +38,7 @@ export const en = {
   speed: (times: string) => `Speed: ${times}`,
 
   // Showing
-  troubles: { checking: 'Being checked…', deleted: 'This file was deleted', refused: 'This file is not available to you', failed: 'Not loaded. Try again', unplayable: 'This browser cannot play it. Download it instead.' },
+  troubles: { checking: 'Being checked…', deleted: 'This file was deleted', refused: 'This file is not available to you', failed: 'Not loaded. Try again', foreign: 'This cannot be shown here', unplayable: 'This browser cannot play it. Download it instead.' },
   download: 'Download',
   opened: 'No longer available',
   openOnce: 'Open the photo. You can see it only once',

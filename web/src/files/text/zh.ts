@@ -36,7 +36,7 @@ export const zh: Words = {
   position: '播放位置',
   speed: (times) => `速度：${times}`,
 
-  troubles: { checking: '正在检查…', deleted: '文件已删除', refused: '你无法查看此文件', failed: '加载失败，请重试', unplayable: '此浏览器无法播放，请下载后查看。' },
+  troubles: { checking: '正在检查…', deleted: '文件已删除', refused: '你无法查看此文件', failed: '加载失败，请重试', foreign: '无法在此显示', unplayable: '此浏览器无法播放，请下载后查看。' },
   download: '下载',
   opened: '已无法查看',
   openOnce: '打开照片，只能查看一次',
