@@ -169,6 +169,7 @@ export const en = {
   album: 'Album',
   video: 'Video',
   voice: 'Voice message',
+  byteUnits: ['KiB', 'MiB', 'GiB'],
   file: 'File',
   sticker: 'Sticker',
   link: 'Link',

@@ -109,10 +109,11 @@ export const moment = (at: number) => `${date(at)}, ${clock(at)}`;
 /** list joins names as the language does: a, b and c. */
 export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') => new Intl.ListFormat(language.value, { type }).format(names);
 
-/** bytes says how much that is. */
+/** bytes says how much that is, in the units of the server's limits. */
 export function bytes(n: number): string {
-  const [unit, size] = n < 1e6 ? ['kilobyte', 1e3] as const : n < 1e9 ? ['megabyte', 1e6] as const : ['gigabyte', 1e9] as const;
-  return new Intl.NumberFormat(language.value, { style: 'unit', unit, maximumFractionDigits: n < 1e7 ? 1 : 0 }).format(n && Math.max(n / size, 0.1));
+  const unit = n < 2 ** 20 ? 0 : n < 2 ** 30 ? 1 : 2;
+  const many = n && Math.max(n / 1024 ** (unit + 1), 0.1);
+  return `${many.toLocaleString(language.value, { maximumFractionDigits: many < 10 ? 1 : 0 })} ${t.byteUnits[unit]}`;
 }
 
 /** number writes large numbers with separators. */

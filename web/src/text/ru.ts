@@ -146,6 +146,7 @@ export const ru: Text = {
   album: 'Альбом',
   video: 'Видео',
   voice: 'Голосовое сообщение',
+  byteUnits: ['КиБ', 'МиБ', 'ГиБ'],
   file: 'Файл',
   sticker: 'Стикер',
   link: 'Ссылка',

@@ -146,6 +146,7 @@ export const zh: Text = {
   album: '相册',
   video: '视频',
   voice: '语音消息',
+  byteUnits: ['KiB', 'MiB', 'GiB'],
   file: '文件',
   sticker: '贴纸',
   link: '链接',
