@@ -70,7 +70,7 @@ function Chat() {
   if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation }} />;
   if (!dialog) return <section class="talk empty">{dialogs.value.size > 0 && <div class="nothing grow"><Icon name="chats" /><h2>{t.chooseChat}</h2></div>}</section>;
   if (at.at === 'chat' && at.details) return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
-  if (at.at === 'chat' && at.files) return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
+  if (at.at === 'chat' && at.files && dialog.side !== 'ASKED') return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
   return <Conversation key={at.at === 'chat' && at.conversation} dialog={dialog} seq={at.at === 'chat' ? at.seq : undefined} />;
 }
 

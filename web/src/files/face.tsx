@@ -1,12 +1,27 @@
 // A photo that somebody has uploaded as their picture. Until it is there, and if it cannot be
-// fetched, their initials are seen.
+// fetched, their initials are seen. That of a stranger is not loaded before the person accepts them.
 
+import { computed } from '@preact/signals';
 import { inCommon } from '../groups/acquaintances.ts';
+import { invitations } from '../groups/invitations.ts';
+import { wanting } from '../people/follows.ts';
+import { asking } from '../people/pending.ts';
 import { route } from '../route.ts';
+import { dialogs, person } from '../store/state.ts';
 import { useFile } from './fetch.ts';
+
+/** sides say how the person takes part in their direct chats, by the other one. */
+const sides = computed(() => new Map([...dialogs.value.values()].map((d) => [d.peer, d.side])));
+const askers = computed(() => new Set([...[...asking(), ...wanting.value].map((p) => p.user_id), ...invitations.value.map((i) => i.by)]));
+
+/** unaccepted says whether somebody waits for the person's answer to a request of any kind, and is a stranger otherwise. */
+function unaccepted(user: string): boolean {
+  if (sides.value.has(user)) return sides.value.get(user) === 'ASKED';
+  return askers.value.has(user) && !person(user).friend && !person(user).named;
+}
 
 export function FacePhoto({ user, file }: { user: string; file: string }) {
   const at = route.peek(); // Who shares a group with them may see a picture that strangers do not.
-  const { url } = useFile({ ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
+  const { url } = useFile(unaccepted(user) ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
   return url ? <img class="own" src={url} alt="" /> : null;
 }
