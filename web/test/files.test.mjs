@@ -137,6 +137,7 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
 
   await ann.page.evaluate(() => { location.hash = '#/settings/storage'; });
   await button(ann.page, 'Delete dawn.jpg').waitFor();
+  await ann.page.getByText('KiB of 10 GiB used').waitFor();
   await hasNoBarrier(ann);
   await button(ann.page, 'Delete dawn.jpg').click();
   await button(sheet(ann), 'Delete').click();
@@ -175,6 +176,12 @@ story('files: a voice message is recorded and played, one at a time', async (wor
   await until(true, async () => await position(recorded) > 0);
   await button(long, 'Play').waitFor();
   assert.ok(await position(long) < 60_000 && await position(long) > 30_000, 'it was paused, and has not ended');
+
+  await button(ann.page, 'Record your voice').click();
+  await ann.page.getByRole('timer').getByText(/0:(0[1-9]|[1-5])/).waitFor();
+  await ann.page.goBack();
+  await button(sheet(ann), 'Send').click();
+  await until(3, async () => (await history(bob, talk)).length);
 });
 
 story('files: a film arrives once and whole over a connection that breaks, with a reload and a second tab', async (world) => {
@@ -241,9 +248,9 @@ story('files: an upload that is cancelled leaves nothing behind, and signing out
   assert.deepEqual(await ann.page.evaluate(() => indexedDB.databases()), []);
 });
 
-story('files: a picture that is being checked appears by itself, and one that could not be loaded can be tried again', async (world) => {
+story('files: a picture that is being checked appears by itself, one that could not be loaded can be tried again, and a deleted one goes', async (world) => {
   const { ann, bob, talk } = await world.chat();
-  ann.refusals = [409, 503];
+  ann.refusals = [409, 410, 503];
   let answer = { status: 409, json: { code: 'conflict' } };
   await ann.context.route('**/v1/files/**', (route) => (answer ? route.fulfill(answer) : route.continue()));
   await bob.call('Messages.Send', { conversation_id: talk, content: { image: { media: await upload(bob, await picture('dawn', 300, 200)) } } });
@@ -252,6 +259,15 @@ story('files: a picture that is being checked appears by itself, and one that co
   await button(ann.log, /Not loaded/).click();
   answer = undefined;
   await until([300], () => widths(ann.log));
+
+  const [{ body: { content: { image } } }] = await history(bob, talk);
+  await bob.call('Messages.Send', { conversation_id: talk, content: { album: { items: [{ image }, { image: { media: { ref: 'elsewhere' } } }] } } });
+  await button(ann.log, 'Photo: This cannot be shown here').waitFor();
+  await until([300, 300], () => widths(ann.log));
+  await bob.call('Files.Delete', { request_id: 'gone', ref: image.media.ref });
+  await ann.page.goBack();
+  await ann.opens('Bob');
+  await until([2, []], async () => [await button(ann.log, 'Photo: This file was deleted').count(), await widths(ann.log)]);
 });
 
 story('files: who is removed from a group cannot fetch them', async (world) => {
@@ -275,14 +291,29 @@ story('files: a picture that opens once does so once, and its sender does not le
   await world.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
-  await attaches(ann, await picture('night', 500, 300));
+  await attaches(ann, await picture('night', 1600, 900));
   await sheet(ann).getByRole('switch', { name: 'Opens once' }).check();
+  await hands(ann, 'paste', await picture('dawn', 300, 200));
+  await sheet(ann).getByText('Only a single photo can open once').waitFor();
+  assert.ok(await button(sheet(ann), 'Send').isDisabled());
+  await button(sheet(ann), 'Remove dawn.jpg').click();
   await sends(ann);
+
+  await bob.context.route('**/v1/files/**', () => {}); // The line is slow, and he gives up.
   await button(bob.log, /^Open the photo/).click();
-  await until([500], () => widths(sheet(bob)));
+  await sheet(bob).getByText('Loading…').waitFor();
+  await bob.page.keyboard.press('Escape');
+  await bob.page.reload();
+  await bob.context.unrouteAll();
+  await button(bob.log, /^Open the photo/).click();
+  await until([1280], () => widths(sheet(bob)));
   assert.equal(await button(sheet(bob), 'Download').count(), 0);
   await bob.page.keyboard.press('Escape');
   await bob.sees('No longer available');
+  await bob.page.reload();
+  await bob.sees('No longer available');
+  await bob.canWorkAlone();
+  bob.link.cut();
   await bob.page.reload();
   await bob.sees('No longer available');
   await ann.log.getByText('Opens once').click({ button: 'right' });
@@ -291,7 +322,7 @@ story('files: a picture that opens once does so once, and its sender does not le
   assert.deepEqual(await widths(ann.log), []);
 });
 
-story('files: a photo becomes the picture of a profile', async (world) => {
+story('files: a photo becomes the picture of a profile, which is not loaded for somebody who has not accepted a request', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
   await ann.says(await world.direct(ann, bob), 'hello');
   await ann.page.evaluate(() => { location.hash = '#/settings/profile'; });
@@ -303,4 +334,21 @@ story('files: a photo becomes the picture of a profile', async (world) => {
   await until(1, async () => (await widths(ann.page.getByRole('navigation', { name: 'Kith' }))).length);
   await bob.opens('Ann');
   await until([320], () => widths(bob.row('Ann')));
+
+  const eve = await world.reader('Eve');
+  const media = await upload(eve, await picture('dusk', 300, 200));
+  await eve.call('Profiles.Change', { request_id: 'photo', avatar: media.ref });
+  const loaded = [];
+  bob.context.on('request', (r) => { if (r.url().includes(media.ref)) loaded.push(r.url()); });
+  const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
+  await eve.call('Messages.Send', { conversation_id, content: { image: { media } } });
+  await button(bob.chats, 'Requests 1').click();
+  await bob.row('Eve').waitFor();
+  await bob.page.evaluate((to) => { location.hash = to; }, `#/c/${conversation_id}/files`);
+  await bob.page.getByRole('region', { name: /Eve|Files/ }).waitFor();
+  await bob.page.waitForTimeout(500); // Nothing tells that something is not going to be loaded.
+  assert.deepEqual(loaded, []);
+  await bob.opens('Eve');
+  await bob.writes('hello');
+  await until(1, async () => (await widths(bob.row('Eve'))).length);
 });
