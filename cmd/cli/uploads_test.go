@@ -334,7 +334,11 @@ func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 
 	var disk syscall.Statfs_t
 	must(t, syscall.Statfs(dir, &disk))
-	s = serve(t, dir, fmt.Sprint("storage.min_free_bytes=", disk.Bavail*uint64(disk.Bsize)/3*2))
+	least := disk.Bavail * uint64(disk.Bsize) / 3 * 2
+	if least > 1<<40 {
+		t.Skip("this disk has more room than storage.min_free_bytes can keep")
+	}
+	s = serve(t, dir, fmt.Sprint("storage.min_free_bytes=", least))
 	ann := s.sharer(t, "ann")
 	ann.asks("POST", "/v1/uploads", noise(9)).want(t, 507, "no room for files")
 	ann.patches(ref, 0, noise(9)).want(t, 507, "no room for files")

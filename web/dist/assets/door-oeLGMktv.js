@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./door-URW4IQ7i.js";

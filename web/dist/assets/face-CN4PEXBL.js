@@ -1,1 +1,0 @@
-import{n as e}from"./acquaintances-D5QH0r15.js";import{dt as t,tn as n}from"./first-DvxCLF-4.js";import{c as r}from"./fetch-Y0iKDJ0d.js";function i({user:i,file:a}){let o=n.peek(),{url:s}=r({ref:a,user_id:i,conversation_id:e(i)[0]?.conversation_id??(o.at===`chat`?o.conversation:void 0)},`small`);return s?t(`img`,{class:`own`,src:s,alt:``}):null}export{i as FacePhoto};
