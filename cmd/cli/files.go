@@ -2,7 +2,10 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 
 	"kith/actors/entity"
@@ -31,6 +34,34 @@ func (c Config) objects() (objects.Store, error) {
 	return objects.Folder(filepath.Join(c.filesDir(), objectsFolder))
 }
 
+// requireNoStrayObjects returns an error if a folder that is not used has objects: nobody could fetch
+// them, and no erasure would delete them.
+func (c Config) requireNoStrayObjects() error {
+	used := filepath.Join(c.filesDir(), objectsFolder)
+	for _, dir := range []string{used, filepath.Join(c.DataDir, filesFolder, objectsFolder)} {
+		if stray := c.Files.S3.Set() || !sameFolder(dir, used); stray && hasAnyFile(dir) {
+			return fmt.Errorf("%s has files of people, but files.dir or files.s3 names another place; move them there, as the README says under Files", dir)
+		}
+	}
+	return nil
+}
+
+func sameFolder(a, b string) bool {
+	one, errA := os.Stat(a)
+	other, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(one, other)
+}
+
+func hasAnyFile(dir string) (has bool) {
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error { // Usually there is no such folder.
+		if has = err == nil && !e.IsDir(); has {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return has
+}
+
 // maxTransfers leaves half of the connections for HTTP to calls. With S3 it is no more than can read at
 // once, so that the depot shares these places fairly.
 func (c Config) maxTransfers() int {
@@ -57,7 +88,7 @@ func (c Config) depotFiles() (n int) {
 // openDepot creates the part that moves the bytes of files.
 func (n *node) openDepot(registry *entity.Registry) error {
 	store, err := n.config.objects()
-	if err != nil {
+	if err = errors.Join(err, n.config.requireNoStrayObjects()); err != nil {
 		return fmt.Errorf("the store of files: %w", err)
 	}
 	scanners := map[string]files.Scanner{}

@@ -89,6 +89,9 @@ func checkedText(done files.Checked) string {
 	list("is named by no row", done.Unnamed)
 	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
 		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)
+	if done.Young > 0 {
+		text.WriteString("After a restore, run this again in an hour: the young ones may belong to no file, too.\n")
+	}
 	return text.String()
 }
 

@@ -349,6 +349,25 @@ func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 	serve(t, dir).sharer(t, "ann").patches(ref, 0, noise(9)).want(t, 204, "")
 }
 
+func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
+	dir, elsewhere, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "secret")
+	s := serve(t, dir)
+	ref := s.sharer(t, "ann").uploads([]byte("hers"), "")
+	s.end(t)
+	must(t, os.WriteFile(secret, []byte("secret"), 0o600))
+	for _, settings := range [][]string{
+		{"files.dir=" + elsewhere},
+		{"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret},
+	} {
+		if _, err := tryToServe(t, dir, settings...); err == nil || !strings.Contains(err.Error(), "move them") {
+			t.Fatalf("with %s: %v, want a refusal", settings[0], err)
+		}
+	}
+	moved := filepath.Join(elsewhere, "moved")
+	must(t, os.Rename(filepath.Join(dir, filesFolder), moved))
+	serve(t, dir, "files.dir="+moved).sharer(t, "ann").gets("/v1/files/"+ref, []byte("hers"))
+}
+
 func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
 	t.Parallel()
 	s3, dir, file := objectstest.NewServer(t), t.TempDir(), noise(1<<20)

@@ -29,7 +29,8 @@ func (VerifyCmd) Help() string {
 
 It reads every row and changes nothing. It reports missing events, rows that cannot be read, wrong counts, and
 internal commands that can never be delivered. If the disk has damaged a file, it names the file and the
-conversations, and continues after the damage. The exit code is 1 if there are problems.`
+conversations, and continues after the damage. The exit code is 1 if there are problems. It does not look at the
+files of people: kith files check does that, on a running server.`
 }
 
 // Run verifies.

@@ -86,7 +86,7 @@ var (
 		In:    map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
 		About: "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
 	tenantBytes = entity.NewCount("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 1 << 60,
-		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Unfinished ones count when they end."})
+		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
 	maxUploads = entity.NewCount("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Least: 1, Most: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
 	uploadLife = entity.NewSpan("upload_life", day, entity.Setting[time.Duration]{Least: time.Hour, Most: 7 * day,
