@@ -214,3 +214,73 @@ func TestANameThatLeavesWithAStrangerHasAWayBack(t *testing.T) {
 	old.signsInWith("MAIL e…@thieves.example")
 	w.app().undoes(annNumber).inside(old, true)
 }
+
+func (a *app) confirmsWithPassword() *app {
+	a.t.Helper()
+	a.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
+	return a
+}
+
+func TestAnOwnerWithAPasswordEndsAFightToo(t *testing.T) {
+	for name, c := range map[string]struct{ second, younger bool }{
+		"an older password":         {},
+		"an older second password":  {second: true},
+		"a younger second password": {second: true, younger: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			ann.confirms(annMail)
+			if c.younger {
+				ann.adds(newNumber).pass(8 * day)
+				ann.confirms(annMail).locks().pass(time.Hour)
+				ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(annMail)}, entity.Denied)
+				ann.confirmsWithPassword().pass(5 * time.Minute)
+				ann.confirms(annMail)
+			} else {
+				ann.do(&pb.SetPasswordRequest{Password: password, Second: c.second})
+				ann.adds(newNumber).pass(8 * day)
+				ann.confirmsWithPassword()
+			}
+			ann.removes(pb.Credential_PHONE)
+			ann.do(allOthers())
+			eve := w.app()
+			eve.refused(eve.undoing(newNumber), entity.Expired)
+			if w.pass(6 * time.Minute); c.younger && ann.list().Confirmed {
+				t.Error("a code has made the confirmation with the second password last longer")
+			}
+		})
+	}
+}
+
+func TestAStolenPasswordLeavesTheWayBackOfTheOldestName(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, eve := w.app(), w.app()
+	ann.finish(signUp(gardener))
+	ann.adds(annMail).pass(8 * day)
+	eve.finish(with(gardener))
+	eve.adds(eveMail).do(allOthers())
+	w.app().undoes(annMail).inside(ann, true)
+}
+
+func TestAnUndoDoesNotMakeItsDeviceWaitAgain(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).do(&pb.SetPasswordRequest{Password: password})
+	w.pass(4 * time.Hour)
+	ann := w.stranger(1).signIn(annMail)
+	for i, want := range []bool{true, false} {
+		w.pass(13 * time.Hour)
+		phone.confirmsWithPassword().adds(fmt.Sprint(i, eveMail)).pass(time.Minute)
+		if waits := ann.undoes(annMail).list().TrustedAt != 0; waits != want {
+			t.Fatalf("after undo %d the owner waits: %v, want %v", i+1, waits, want)
+		}
+	}
+}
+
+func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
+	w, ann := settled(t, annMail)
+	first, second := w.stranger(1).signIn(annMail), w.stranger(2).signIn(annMail)
+	ann.disowns(first)
+	second.isOut()
+	w.pass(25 * time.Hour)
+	second.signIn(annMail).refused(allOthers(), entity.Denied)
+}

@@ -18,8 +18,9 @@ import (
 //  1. Nobody can renew a rank. A name that returns is the credential that it was, with its id and its time.
 //     The id ranks the names of an account, and the time the accounts of a name.
 //  2. A name has no way back against what outranks it. It gets none while it is new beside an older way in, and
-//     loses it when an older name undoes a change or signs all other devices out, or when a server key changes
-//     any credential. Against all else it has one each time, so nothing younger displaces it for good.
+//     loses it when an older name undoes a change, when an older credential signs all other devices out (endFight),
+//     or when a server key changes any credential.
+//     Against all else it has one each time, so nothing younger displaces it for good.
 
 var undoFor = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
 	About: "is how long a mail address, a phone number or another service that was replaced or removed can undo that change, and what has followed it. " +
@@ -87,6 +88,18 @@ func returning(v entity.Viewer, c *pb.Credential) *pb.FormerName {
 // outrank ends the ways back of the names that are younger than another, and have come since a time.
 func outrank(tx *entity.Tx, older *pb.Credential, since int64) {
 	endWaysBack(tx, func(f *pb.FormerName) bool { return f.Credential.Id > older.Id && f.Credential.AddedAt >= since })
+}
+
+// endFight is called when a device that has proved the credential of a rank signs all others out. A password or a
+// passkey counts as no older than the oldest name, so whoever has stolen one cannot end the way back of that name.
+func endFight(tx *entity.Tx, rank uint32) {
+	all := listed(tx)
+	slices.SortFunc(all, func(a, b *pb.Credential) int { return cmp.Compare(a.Id, b.Id) })
+	proved := slices.IndexFunc(all, func(c *pb.Credential) bool { return c.Id == rank })
+	name := slices.IndexFunc(all, func(c *pb.Credential) bool { return c.Way.Leads() })
+	if proved >= 0 && name >= 0 {
+		outrank(tx, all[max(proved, name)], 0)
+	}
 }
 
 // overrule is called after a change of credentials. That of a server key is final.
@@ -166,11 +179,15 @@ func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
 		}
 	}
 	outrank(tx, back, 0)
+	wait, begun := waits.Get(tx, pb.BegunWaitKey(thisDevice(tx)))
 	forgetWaits(tx, back.Id)
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool {
 		return d.AddedAt >= since || d.Reminder != nil && d.AddedAt >= since-undoFor.Of(tx).Milliseconds()
 	})...)
 	endConfirmations(tx)
+	if begun { // Otherwise each change that has to be undone would make the caller wait anew.
+		waits.Put(tx, pb.BegunWaitKey(thisDevice(tx)), wait)
+	}
 
 	if own := user.Credentials.Edit(tx); !current(tx, f) {
 		own.Credentials = append(own.Credentials, back)

@@ -27,9 +27,14 @@ func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
 // disown ends the device of a stranger, and later ones that the owner has not accepted. Following
 // ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
 func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
-	objectToWait(tx, pb.BegunWaitKey(stranger))
-	expel(tx, stranger)
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
+	reject := func(keys ...pb.KnownDeviceKey) {
+		for _, key := range keys {
+			objectToWait(tx, pb.BegunWaitKey(key))
+		}
+		expel(tx, keys...)
+	}
+	reject(stranger)
+	reject(others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
 	mine, _ := known.Get(tx, thisDevice(tx))
 	for _, c := range slices.Backward(listed(tx)) {
 		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})

@@ -158,6 +158,8 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Way == pb.Credential_PHONE
 	switch {
 	case err != nil:
+	case twoSteps && !onlyNumber && confirmed(tx) && req.Proved.Credential.Way.Leads() && owns(tx, req.Proved):
+		return &pb.ConfirmLoginResponse{}, addRank(tx, req.Proved)
 	case twoSteps && !onlyNumber:
 		err = second(tx, req.Proved)
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
@@ -180,6 +182,20 @@ func setConfirmed(tx *entity.Tx, p *pb.Proved) {
 		remember(tx, device)
 	}
 	forgetWaits(tx, callersRank(tx))
+}
+
+// addRank gives the rank of a name to a confirmation with a second factor, which lasts no longer for that.
+func addRank(tx *entity.Tx, p *pb.Proved) error {
+	if err := spend(tx, p); err != nil {
+		return err
+	}
+	if device, ok := known.Get(tx, thisDevice(tx)); ok {
+		device = device.CloneVT()
+		device.ConfirmedWith = min(callersRank(tx), rankOf(tx, p))
+		remember(tx, device)
+	}
+	forgetWaits(tx, callersRank(tx))
+	return nil
 }
 
 // noRank is behind all credentials.
@@ -269,10 +285,8 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	}
 	rank := callersRank(tx)
 	forgetWaits(tx, rank)
-	for _, c := range listed(tx) {
-		if out.DeviceId == "" && c.Id == rank && c.Way.Leads() { // So the older name ends a fight.
-			outrank(tx, c, 0)
-		}
+	if out.DeviceId == "" {
+		endFight(tx, rank)
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
