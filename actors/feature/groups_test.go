@@ -3,6 +3,7 @@ package feature_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -78,6 +79,53 @@ func TestStrangersSeeNoRoleOfSomebodyWhoWasOnlyAdded(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNobodyInheritsAnOpenGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+	s := newServer(t)
+	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+	id := s.club(eve)
+	do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
+	s.enter(ann, id)
+	s.block(ann, eve)
+	if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+		t.Fatal("eve has left it to ann")
+	}
+	s.enter(bob, id)
+	do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+	if got := do[*pb.GetGroupResponse](s, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: id}).Role; got != pb.Role_OWNER {
+		t.Errorf("bob is %v, want the heir", got)
+	}
+}
+
+func TestAnErasedOwnerLeavesNoOpenGroupToSomebodyWhoHasBlockedThem(t *testing.T) {
+	s := withAges(t)
+	ann, _ := s.born("ann", adult)
+	bob, _ := s.born("bob", adult)
+	eve, _ := s.born("eve", adult)
+	id := s.club(eve)
+	do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
+	s.enter(ann, id)
+	s.enter(bob, id)
+	s.block(ann, eve)
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: "2020-06-15", Erase: true})
+	s.after(time.Hour)
+	if got := do[*pb.GetGroupResponse](s, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: id}).Role; got != pb.Role_OWNER {
+		t.Errorf("bob is %v, want the heir", got)
+	}
+}
+
+func TestNobodyGetsARoleInAClosedGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+	s := newServer(t)
+	ann, eve := s.signUp("ann"), s.signUp("eve")
+	s.openDirect(ann, eve)
+	id := s.club(eve, "ann")
+	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
+	s.block(ann, eve)
+	if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+		t.Fatal("eve has made ann the owner")
+	}
+	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_MEMBER})
 }
 
 func TestADeclinedInvitationReturnsOnlyFromSomebodyElse(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -206,5 +207,48 @@ func TestWhoComesOfAgeHasNotPosed(t *testing.T) {
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: date.Format("2006-01-02")})
 	if len(s.friends(kim)) != 1 {
 		t.Error("the friendship has ended")
+	}
+}
+
+func TestWhoHasPosedAsAlmostOfAgeLosesMinorsAlsoAfterTheFalseBirthday(t *testing.T) {
+	for _, days := range []int{0, 40} {
+		for _, by := range []string{"operator", "token"} {
+			for _, honest := range []bool{false, true} {
+				s := withAges(t)
+				said := s.Now().AddDate(-18, 0, 5)
+				eve, _ := s.born("eve", said.Format(time.DateOnly))
+				kim, _ := s.born("kim", "2011-06-15")
+				s.befriendIfHeard(eve, kim)
+				s.after(time.Duration(days) * 24 * time.Hour)
+				is := said
+				if !honest {
+					is = said.AddDate(-27, 0, 0)
+				}
+				if by == "token" {
+					s.callInside(eve, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: uint32(is.Year()*10000 + int(is.Month())*100 + is.Day())})
+				} else {
+					do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: is.Format(time.DateOnly)})
+				}
+				if stays := len(s.friends(kim)) == 1; stays != honest {
+					t.Errorf("after %d days, by the %s, honest = %v: the friendship stays = %v", days, by, honest, stays)
+				}
+			}
+		}
+	}
+}
+
+func TestWhoHasPosedLosesTheInvitationsOfFormerFriends(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", "2011-06-15")
+	kim, _ := s.born("kim", "2011-06-15")
+	s.befriendIfHeard(eve, kim)
+	group := s.club(eve, "kim")
+	do[*pb.LeaveResponse](s, kim, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
+	s.invite(eve, group, "kim")
+	do[*pb.RemoveFriendResponse](s, eve, "Friends.Remove", &pb.RemoveFriendRequest{UserId: "kim"})
+	before := s.invitations(kim)
+	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+	if after := s.invitations(kim); before != 1 || after != 0 {
+		t.Errorf("kim has %d invitations before and %d afterwards, want 1 and 0", before, after)
 	}
 }

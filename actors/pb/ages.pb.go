@@ -1595,7 +1595,7 @@ func (*RejudgeResponse) Descriptor() ([]byte, []int) {
 }
 
 // AgeChanged says that the server knows another age band of the user: they, or their app, have
-// said it, or they have grown older.
+// said it, or they have grown older. It also comes if an adult turns out to have posed as a minor earlier.
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
@@ -1658,9 +1658,11 @@ type Age struct {
 	// The person is too young. Unix milliseconds: they cannot give another date before this time.
 	RefusedUntil int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
 	// Whoever runs the server has decided about it. Reports do not freeze the account any more.
-	Checked       bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
-	Corrected     bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // They have replaced it, so that tokens cannot.
-	WasFrozen     bool `protobuf:"varint,6,opt,name=was_frozen,json=wasFrozen,proto3" json:"was_frozen,omitempty"` // Reports freeze an account only once.
+	Checked   bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
+	Corrected bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // They have replaced it, so that tokens cannot.
+	WasFrozen bool `protobuf:"varint,6,opt,name=was_frozen,json=wasFrozen,proto3" json:"was_frozen,omitempty"` // Reports freeze an account only once.
+	// Only of an adult who was a minor here: the ends_at of their last band. It shows whether a later birth date contradicts that.
+	MinorUntil    int64 `protobuf:"varint,7,opt,name=minor_until,json=minorUntil,proto3" json:"minor_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1735,6 +1737,13 @@ func (x *Age) GetWasFrozen() bool {
 		return x.WasFrozen
 	}
 	return false
+}
+
+func (x *Age) GetMinorUntil() int64 {
+	if x != nil {
+		return x.MinorUntil
+	}
+	return 0
 }
 
 // An AgeRefusal belongs to a device. It does not say who has used the device.
@@ -2137,7 +2146,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
 	"AgeChanged\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1a\n" +
-	"\brejudged\x18\x04 \x01(\bR\brejudged:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xf8\x01\n" +
+	"\brejudged\x18\x04 \x01(\bR\brejudged:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\x99\x02\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
@@ -2145,7 +2154,9 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\achecked\x18\x04 \x01(\bR\achecked\x12\x1c\n" +
 	"\tcorrected\x18\x05 \x01(\bR\tcorrected\x12\x1d\n" +
 	"\n" +
-	"was_frozen\x18\x06 \x01(\bR\twasFrozen:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
+	"was_frozen\x18\x06 \x01(\bR\twasFrozen\x12\x1f\n" +
+	"\vminor_until\x18\a \x01(\x03R\n" +
+	"minorUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbc\x01\n" +

@@ -641,6 +641,7 @@ func (m *Age) CloneVT() *Age {
 	r.Checked = m.Checked
 	r.Corrected = m.Corrected
 	r.WasFrozen = m.WasFrozen
+	r.MinorUntil = m.MinorUntil
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2252,6 +2253,11 @@ func (m *Age) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MinorUntil != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MinorUntil))
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.WasFrozen {
 		i--
 		if m.WasFrozen {
@@ -3058,6 +3064,9 @@ func (m *Age) SizeVT() (n int) {
 	}
 	if m.WasFrozen {
 		n += 2
+	}
+	if m.MinorUntil != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MinorUntil))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6346,6 +6355,25 @@ func (m *Age) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.WasFrozen = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MinorUntil", wireType)
+			}
+			m.MinorUntil = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MinorUntil |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -2734,6 +2734,7 @@ type ReviewAddedRequest struct {
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Minor         bool                   `protobuf:"varint,2,opt,name=minor,proto3" json:"minor,omitempty"`
 	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Invited       bool                   `protobuf:"varint,4,opt,name=invited,proto3" json:"invited,omitempty"` // The members are done.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2787,6 +2788,13 @@ func (x *ReviewAddedRequest) GetCursor() string {
 		return x.Cursor
 	}
 	return ""
+}
+
+func (x *ReviewAddedRequest) GetInvited() bool {
+	if x != nil {
+		return x.Invited
+	}
+	return false
 }
 
 type ReviewAddedResponse struct {
@@ -4035,11 +4043,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x18CountInvitationsResponse\"-\n" +
 	"\x13ReviewJoinedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x16\n" +
-	"\x14ReviewJoinedResponse\"[\n" +
+	"\x14ReviewJoinedResponse\"u\n" +
 	"\x12ReviewAddedRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05minor\x18\x02 \x01(\bR\x05minor\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\x15\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x18\n" +
+	"\ainvited\x18\x04 \x01(\bR\ainvited\"\x15\n" +
 	"\x13ReviewAddedResponse\"B\n" +
 	"\x11UndoAddingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +

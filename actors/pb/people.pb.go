@@ -799,6 +799,7 @@ func (x *AcquaintedResponse) GetUserIds() []string {
 type PersonStandingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Towards       string                 `protobuf:"bytes,2,opt,name=towards,proto3" json:"towards,omitempty"` // A user id that takes the place of the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -836,6 +837,13 @@ func (*PersonStandingRequest) Descriptor() ([]byte, []int) {
 func (x *PersonStandingRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *PersonStandingRequest) GetTowards() string {
+	if x != nil {
+		return x.Towards
 	}
 	return ""
 }
@@ -969,9 +977,10 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1b\n" +
 	"\tof_caller\x18\x03 \x01(\bR\bofCaller\"/\n" +
 	"\x12AcquaintedResponse\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds\"0\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\"J\n" +
 	"\x15PersonStandingRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"z\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
+	"\atowards\x18\x02 \x01(\tR\atowards\"z\n" +
 	"\x16PersonStandingResponse\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\bR\x06blocks\x12\x1c\n" +
 	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x14\n" +

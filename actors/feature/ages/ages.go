@@ -51,7 +51,7 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	age, err := ageOf(tx, req.BirthDate, req.Country)
+	age, born, err := ageOf(tx, req.BirthDate, req.Country)
 	if err != nil {
 		return nil, err
 	}
@@ -68,23 +68,23 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	case band != pb.AgeBand_AGE_UNKNOWN:
 		return nil, entity.Errorf(entity.Conflict, "you have already given another birth date; ask the people who run this server to correct it")
 	}
-	return enter(tx, age)
+	return enter(tx, age, born)
 }
 
-// ageOf returns what is stored about somebody with a birth date, who lives in a country.
-func ageOf(tx *entity.Tx, birthDate, country string) (*pb.Age, error) {
+// ageOf returns what is stored about somebody with a birth date, who lives in a country, and that date.
+func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Time, err error) {
 	if err := requireAges(tx); err != nil {
-		return nil, err
+		return nil, born, err
 	}
-	born, err := time.Parse(time.DateOnly, birthDate)
+	born, err = time.Parse(time.DateOnly, birthDate)
 	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-oldest, 0, 0)) {
-		return nil, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
+		return nil, born, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
 	}
 	least, err := leastAgeIn(tx, country)
 	if err != nil {
-		return nil, err
+		return nil, born, err
 	}
-	return bandOf(tx, born, least), nil
+	return bandOf(tx, born, least), born, nil
 }
 
 func requireAges(v entity.Viewer) error {
@@ -96,7 +96,7 @@ func requireAges(v entity.Viewer) error {
 
 // enter stores the age of somebody who has given it for the first time, unless somebody on the
 // same device was too young.
-func enter(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
+func enter(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, error) {
 	device := deviceName(tx.Caller().Device)
 	refusal, err := entity.Ask[*pb.DeviceRefusalResponse](tx, &pb.DeviceRefusalRequest{Name: device})
 	if err != nil {
@@ -108,7 +108,7 @@ func enter(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	set(tx, age)
+	set(tx, age, born)
 	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key speaks for all users.
 		refuse(tx, tx.Caller().Device, age.RefusedUntil)
 	}
@@ -129,10 +129,11 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 		return err
 	}
 	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
-	age := bandOf(tx, time.Date(year, month, day, 0, 0, 0, 0, time.UTC), user.LeastAge.Of(tx))
+	born := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+	age := bandOf(tx, born, user.LeastAge.Of(tx))
 	known, _ := user.Ages.Get(tx)
 	if !known.GetCorrected() && (age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0) {
-		set(tx, age)
+		set(tx, age, born)
 	}
 	return nil
 }
@@ -152,10 +153,15 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	return &pb.Age{Band: pb.AgeBand_ADULT}
 }
 
-// set stores an age, if it is new or the first correction, and sets the timer for its end.
-func set(tx *entity.Tx, age *pb.Age) {
+// set stores an age, if it is new or the first correction, and sets the timer for its end. born is zero
+// if the user has only grown older.
+func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	old, _ := user.Ages.Get(tx)
-	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
+	posed := age.Band == pb.AgeBand_ADULT && ofAgeEarlier(old, born)
+	if age.Band == pb.AgeBand_ADULT && !posed { // Otherwise it has done its work, and each token would repeat that.
+		age.MinorUntil = minorUntil(old)
+	}
+	if !posed && old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
 	corrects := age.Corrected
@@ -166,8 +172,8 @@ func set(tx *entity.Tx, age *pb.Age) {
 	} else {
 		tx.CancelTold(nil, &pb.TurnAgeRequest{})
 	}
-	if old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: tightens(tx, old, age)})
+	if posed || old.GetBand() != age.Band {
+		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: posed || tightens(tx, old, age)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})
@@ -189,7 +195,7 @@ func turn(tx *entity.Tx, _ *pb.TurnAgeRequest) (*pb.TurnAgeResponse, error) {
 			years := user.BandEnds(next.Band) - user.BandEnds(known.Band)
 			next.EndsAt = time.UnixMilli(known.EndsAt).UTC().AddDate(years, 0, 0).UnixMilli()
 		}
-		set(tx, next) // If the server was off for years, the timer is due again at once.
+		set(tx, next, time.Time{}) // If the server was off for years, the timer is due again at once.
 	}
 	return &pb.TurnAgeResponse{}, nil
 }

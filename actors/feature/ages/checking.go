@@ -60,7 +60,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	if _, err := declared(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	age, err := ageOf(tx, req.BirthDate, req.Country)
+	age, born, err := ageOf(tx, req.BirthDate, req.Country)
 	switch {
 	case err != nil:
 		return nil, err
@@ -70,12 +70,12 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 		return nil, entity.Errorf(entity.Conflict, "with this birth date and country they are old enough, so nothing was changed")
 	case req.Erase:
 		refuseAll(tx)
-		set(tx, age) // So that their number is refused, too.
+		set(tx, age, born) // So that their number is refused, too.
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
 	}
 	age.Corrected = true
-	set(tx, age)
+	set(tx, age, born)
 	decide(tx)
 	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
 	if user.Required(tx) != "" { // They may need a guardian now.

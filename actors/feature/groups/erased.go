@@ -13,6 +13,9 @@ import (
 // heirsLooked is the number of current and former members among whom an heir is looked for, and then that of current ones.
 const heirsLooked = 500
 
+// heirsAsked is the number of possible heirs who are asked whether they have blocked the owner.
+const heirsAsked = 20
+
 // forgotten lets an erased person leave. If they were the owner and there is no heir, the conversation
 // is dissolved.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
@@ -54,15 +57,28 @@ func bequeath(tx *entity.Tx, leaving *pb.Member) bool {
 }
 
 // heirOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
-// where strangers would see them.
+// where strangers would see them. Nor is somebody there who has blocked the owner.
 func heirOf(tx *entity.Tx, owner *pb.Member) (heir string) {
+	var asks []*pb.PersonStandingRequest
 	for user := range heirs(tx) {
 		switch {
 		case user == owner.UserId:
-		case takesPart(tx, user):
+		case !takesPart(tx, user):
+			if heir == "" && !showsRoles(tx) {
+				heir = user
+			}
+		case !showsRoles(tx):
 			return user
-		case heir == "" && !showsRoles(tx):
-			heir = user
+		default:
+			asks = append(asks, &pb.PersonStandingRequest{UserId: user, Towards: owner.UserId})
+		}
+		if len(asks) == heirsAsked {
+			break
+		}
+	}
+	for i, one := range entity.AskAll[*pb.PersonStandingResponse](tx, asks) {
+		if !one.Reply.GetBlocks() { // Also without an answer: a failure must not dissolve the conversation.
+			return asks[i].UserId
 		}
 	}
 	return heir

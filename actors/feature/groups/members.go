@@ -84,7 +84,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
-	case showsRoles(tx) && req.Role > them.Role && !mayShow(tx, them):
+	case req.Role > them.Role && !mayRaise(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	mine := pb.Role_ADMIN
@@ -116,10 +116,10 @@ func takesPart(v entity.Viewer, user string) bool {
 	return len(conversation.TakingPart(v, []string{user})) > 0
 }
 
-// mayShow reports whether the caller may give somebody a role that strangers see. Whoever was only
-// added has not chosen the conversation, so they have to be somebody whom the caller could add.
-func mayShow(tx *entity.Tx, them *pb.Member) bool {
-	if tx.Caller().Key() == "" && !takesPart(tx, them.UserId) {
+// mayRaise reports whether the caller may give somebody a higher role: never after their block. Whoever was only added
+// has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
+func mayRaise(tx *entity.Tx, them *pb.Member) bool {
+	if showsRoles(tx) && tx.Caller().Key() == "" && !takesPart(tx, them.UserId) {
 		return len(askAll(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0

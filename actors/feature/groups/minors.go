@@ -9,9 +9,8 @@ import (
 	"kith/actors/user"
 )
 
-// ageChanged names those who have invited the user. The invitations that the user has sent are found through
-// their other ties: a minor gets them only from friends, or from people whose age does not matter.
-// Who has added whom is known to the conversations.
+// ageChanged names those who have invited the user. Whom the user has invited, and who has added whom, is known
+// to the conversations.
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rejudged {
 		return nil
@@ -45,7 +44,8 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 	return &pb.ReviewJoinedResponse{}, nil
 }
 
-// reviewAdded names who has added a minor, or some of those whom an adult has added. Whoever has taken part has chosen to stay.
+// reviewAdded names who has added a minor, or some of those whom an adult has added or invited.
+// Whoever has taken part has chosen to stay.
 func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
 	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
 	subject, here := conversation.Member(tx, req.UserId)
@@ -53,15 +53,23 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 		return &pb.ReviewAddedResponse{}, err
 	}
 	var people []string
-	if !req.Minor {
+	if req.Invited {
+		page, cursor := entity.TakePage(invitedPeople.ScanAfter(tx, nil, pb.InvitedPersonKey{User: after}), limit, func(k pb.InvitedPersonKey) uint64 { return k.User })
+		for _, row := range page {
+			if row.By == subject.Number || slices.Contains(row.Earlier, subject.Number) {
+				people = append(people, row.UserId)
+			}
+		}
+		if cursor != "" {
+			tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: true})
+		}
+	} else if !req.Minor {
 		page, cursor := conversation.MembersAfter(tx, after, limit)
 		people = slices.DeleteFunc(page, func(id string) bool {
 			m, _ := conversation.Member(tx, id)
 			return m.GetAddedBy() != subject.Number || takesPart(tx, id)
 		})
-		if cursor != "" {
-			tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor})
-		}
+		tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: cursor == ""})
 	} else if by := conversation.Name(tx, subject.AddedBy); here && !takesPart(tx, req.UserId) && entity.ValidUserID(by) {
 		people = []string{by}
 	}

@@ -57,10 +57,14 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
 }
 
-func standing(v *entity.View, _ *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
+func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
+	other := v.Caller()
+	if req.Towards != "" {
+		other = user.PersonOf(v, req.Towards)
+	}
 	account, _ := user.Accounts.Get(v)
-	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, v.Caller()), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}
-	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEND_MESSAGE).Allowed
+	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}
+	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
 	return resp, nil
 }
 

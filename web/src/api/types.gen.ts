@@ -309,6 +309,7 @@ export interface Methods {
    * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
    * place, or else a member. A channel needs such an admin. Somebody who was only added and has never
    * written inherits no channel or open group, and another group only if there is no other heir.
+   * Nor does somebody inherit a channel or an open group who has blocked the caller.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
@@ -327,6 +328,7 @@ export interface Methods {
    * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
    * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
    * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
+   * Nobody gets a higher role from somebody whom they have blocked.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */
@@ -1014,7 +1016,7 @@ export type DismissAgeReportsResponse = Record<string, never>;
 
 /**
  * AgeChanged says that the server knows another age band of the user: they, or their app, have
- * said it, or they have grown older.
+ * said it, or they have grown older. It also comes if an adult turns out to have posed as a minor earlier.
  */
 export interface AgeChanged {
   band?: AgeBand;
