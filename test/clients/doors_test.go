@@ -151,9 +151,9 @@ var trials = []trial{
 	{"Reactions.React", about("edit", object{"emoji": []string{"👍"}}), "ok ok ok not_found not_found"},
 	{"Reactions.List", of(object{"seqs": []uint64{3}}), "ok ok ok ok not_found"},
 	{"Reactions.Actors", about("edit", nil), "ok ok ok ok not_found"},
-	{"Files.Shared", of(nil), "ok ok ok denied not_found"},
-	{"Files.Openable", about("edit", nil), "invalid invalid invalid denied not_found"}, // It is a text.
-	{"Files.Open", about("edit", nil), "invalid invalid invalid denied not_found"},
+	{"Files.Shared", of(nil), "ok ok ok ok not_found"},
+	{"Files.Openable", about("edit", nil), "invalid invalid invalid invalid not_found"}, // It is a text.
+	{"Files.Open", about("edit", nil), "invalid invalid invalid invalid not_found"},
 	{"Pins.Pin", about("edit", nil), "ok ok denied not_found not_found"},
 	{"Pins.List", of(nil), "ok ok ok ok not_found"},
 	{"Pins.Unpin", about("edit", nil), "ok ok denied not_found not_found"},
