@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/rand"
 	"crypto/sha256"
@@ -208,6 +209,25 @@ func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
 		t.Errorf("at the end the offset is %d, want %d", offset, len(file))
 	}
 	s.hasFiles(t, 1)
+}
+
+func TestAnUploadThatStandsStillIsAnsweredAndCanGoOn(t *testing.T) {
+	t.Parallel() // It waits for half a minute.
+	s, file := serve(t, t.TempDir()), noise(100)
+	ann := s.sharer(t, "ann")
+	ref := ann.begins(len(file))
+	c := ann.stalls(ref, len(file), file[:40])
+	must(t, c.SetReadDeadline(time.Now().Add(2*time.Minute)))
+	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+	must(t, err)
+	text, err := io.ReadAll(resp.Body)
+	must(t, errors.Join(err, resp.Body.Close()))
+	answer{resp, string(text)}.want(t, 408, "too slowly")
+	s.hasProblem(t, "stalled")
+
+	ann = s.sharer(t, "ann") // The first token may have expired.
+	ann.patches(ref, 40, file[40:]).want(t, 204, "")
+	ann.gets("/v1/files/"+ref, file)
 }
 
 func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
