@@ -54,7 +54,7 @@ var imports = map[string]string{
 	"gateway/session":             "actors/entity actors/pb gateway/wire gateway/auth gateway/limit",
 	"gateway/socket":              "actors/entity actors/pb gateway/wire gateway/limit gateway/session gateway/tlsloop",
 	"gateway/httpapi":             "actors/entity actors/pb gateway/wire gateway/auth gateway/limit gateway/files",
-	"gateway/files":               "actors/entity actors/pb gateway/limit gateway/media gateway/outbound storage/objects",
+	"gateway/files":               "actors/entity actors/pb gateway/keyfile gateway/limit gateway/media gateway/outbound storage/objects",
 	"gateway/outbound":            "actors/entity actors/pb gateway/wire",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
 	"gateway/monitor":             "actors/entity gateway/keyfile",

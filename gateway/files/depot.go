@@ -63,6 +63,7 @@ type Depot struct {
 
 	ctx      context.Context // ends with Stop
 	stop     context.CancelFunc
+	stopping sync.Mutex // held to call stop, and to begin a chore: none begins after Stop
 	chores   sync.WaitGroup
 	serving  chan struct{} // closed when node and link are set
 	node     Node
@@ -101,9 +102,9 @@ func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) stri
 
 // Stop interrupts all transfers, which clients can resume, and waits for the followers.
 func (d *Depot) Stop() {
-	d.locks.mu.Lock() // No chore begins meanwhile.
+	d.stopping.Lock()
 	d.stop()
-	d.locks.mu.Unlock()
+	d.stopping.Unlock()
 	d.chores.Wait()
 }
 

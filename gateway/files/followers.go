@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/keyfile"
 )
 
 // maxChores bounds the deletions of each kind at one time. 16: one for each shelf.
@@ -32,8 +33,8 @@ func (*Follower) Wants(entity.Tenant) bool { return true }
 // Handle implements host.Follower. The host has one event at a time for each entity.
 func (f *Follower) Handle(e entity.Entry, done func(error)) {
 	d := f.depot
-	d.locks.mu.Lock()
-	defer d.locks.mu.Unlock()
+	d.stopping.Lock()
+	defer d.stopping.Unlock()
 	if d.ctx.Err() != nil {
 		go done(errStopping) // It ends when done returns.
 		return
@@ -98,5 +99,5 @@ func (d *Depot) deletePartial(name string) error {
 		return err
 	}
 	defer release()
-	return errors.Join(remove(d.partial(name)+cleaned), remove(d.partial(name)), syncDir(d.Dir))
+	return errors.Join(remove(d.partial(name)+cleaned), remove(d.partial(name)), keyfile.SyncFolder(d.Dir))
 }

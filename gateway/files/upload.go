@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/keyfile"
 )
 
 // checkpointBytes is how much of a long request a crash can lose. It also bounds what waits for the disk
@@ -234,7 +235,7 @@ func (u *upload) checkpoint(end uint64) error {
 	}
 	err := u.file.Sync()
 	if u.durable == 0 {
-		err = errors.Join(err, syncDir(u.Dir))
+		err = errors.Join(err, keyfile.SyncFolder(u.Dir))
 	}
 	if err != nil {
 		return u.stored(err)
@@ -244,12 +245,4 @@ func (u *upload) checkpoint(end uint64) error {
 	}
 	u.durable = end
 	return nil
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

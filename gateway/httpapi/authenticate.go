@@ -27,7 +27,7 @@ const scheme = "Bearer "
 // authenticated checks the token and sets the caller.
 func (d *Door) authenticated(next step) step {
 	return func(x *exchange) *problem {
-		field := string(x.ctx.Request.Header.Peek("Authorization"))
+		field := x.field("Authorization")
 		if len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
 			p := refuse(entity.Unauthorized, "there is no token; send it as \"Authorization: Bearer …\"")
 			p.challenge = challengeNone

@@ -127,7 +127,7 @@ func (d *Door) shared(next step) step {
 	return func(x *exchange) *problem {
 		h := &x.ctx.Response.Header
 		h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin) // Also if this origin is not allowed.
-		origin := string(x.ctx.Request.Header.Peek(fasthttp.HeaderOrigin))
+		origin := x.field(fasthttp.HeaderOrigin)
 		if origin == "" || !slices.Contains(d.cfg.Origins, anyOrigin) && !slices.Contains(d.cfg.Origins, origin) {
 			return next(x)
 		}
@@ -150,8 +150,8 @@ func (d *Door) shared(next step) step {
 func (d *Door) routed(x *exchange) *problem {
 	path := string(x.ctx.URI().PathOriginal())
 	r := d.routes[path]
-	if above := d.routes[path[:strings.LastIndexByte(path, '/')+1]]; r == nil && above != nil && above.below {
-		r = above
+	if r == nil {
+		r = d.above(path)
 	}
 	if r == nil {
 		r = d.leading(path)
@@ -178,6 +178,14 @@ func (d *Door) routed(x *exchange) *problem {
 	p := unsupported(fasthttp.StatusMethodNotAllowed, "only %s is allowed here", r.allow())
 	p.allow = r.allow()
 	return p
+}
+
+// above returns the route that serves all paths in the folder of this one, or nil.
+func (d *Door) above(path string) *route {
+	if r := d.routes[path[:strings.LastIndexByte(path, '/')+1]]; r != nil && r.below {
+		return r
+	}
+	return nil
 }
 
 // allow returns the header field Allow of a route.

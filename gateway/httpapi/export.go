@@ -172,7 +172,7 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 	}
 	d.exports.makeRoom(mine) // Only now, so that nobody stops others without having a copy.
 	allowed := d.stillAllowed(x)
-	language := languageOf(string(x.ctx.Request.Header.Peek(fasthttp.HeaderAcceptLanguage)))
+	language := languageOf(x.field(fasthttp.HeaderAcceptLanguage))
 	stream(x.ctx, func(to io.Writer) error {
 		defer func() { d.exports.end(user, time.Now()) }()
 		return exporter.Export(to, x.caller, language, allowed)

@@ -126,13 +126,13 @@ func (f *pageFile) serve(x *exchange) *problem {
 	}
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
 	h.Set(fasthttp.HeaderETag, f.tag)
-	if strings.Contains(string(x.ctx.Request.Header.Peek(fasthttp.HeaderIfNoneMatch)), f.tag) {
+	if strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), f.tag) {
 		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
 		return nil
 	}
 	x.ctx.SetContentType(f.kind)
 	x.ctx.Response.SetBodyRaw(f.plain)
-	accept := string(x.ctx.Request.Header.Peek(fasthttp.HeaderAcceptEncoding))
+	accept := x.field(fasthttp.HeaderAcceptEncoding)
 	for _, c := range f.codings {
 		if accepts(accept, c.name) && len(c.body()) < len(f.plain) {
 			h.Set(fasthttp.HeaderContentEncoding, c.name)

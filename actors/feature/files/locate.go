@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-// locate runs on the caller, for every fetch, and every second while it lasts. Nothing is cached.
+// locate runs on the caller, for every fetch, and twice a second while it lasts. Nothing is cached.
 func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, error) {
 	owner, id := parseRef(v, req.File.GetRef())
 	if owner == 0 {

@@ -31,8 +31,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	}
 	if !goesOn {
-		conversation.Dissolve(tx, &pb.GroupDissolved{})
-		tx.Continue(&pb.DissolvePageRequest{})
+		disband(tx)
 		return nil
 	}
 	tx.EmitLast(farewell(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)

@@ -225,10 +225,15 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error
 	if err := conversation.RequireRole(me, pb.Role_OWNER, "dissolve the "+conversation.Noun(info)); err != nil {
 		return nil, err
 	}
-	conversation.Dissolve(tx, &pb.GroupDissolved{})
-	tx.Continue(&pb.DissolvePageRequest{})
+	disband(tx)
 	reviewInvitations(tx, me)
 	return &pb.DissolveResponse{}, nil
+}
+
+// disband ends a group at once, and lets its members go page by page.
+func disband(tx *entity.Tx) {
+	conversation.Dissolve(tx, &pb.GroupDissolved{})
+	tx.Continue(&pb.DissolvePageRequest{})
 }
 
 func dissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) (*pb.DissolvePageResponse, error) {

@@ -117,8 +117,7 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorRes
 	if bequeath(tx, minor) {
 		conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: minor.UserId}), minor.UserId)
 	} else {
-		conversation.Dissolve(tx, &pb.GroupDissolved{})
-		tx.Continue(&pb.DissolvePageRequest{})
+		disband(tx)
 	}
 	reviewInvitations(tx, minor)
 	return &pb.WithdrawMinorResponse{}, nil
