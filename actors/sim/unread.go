@@ -192,6 +192,9 @@ func (o *oracle) wrongReaders(c *entity.Call, resp *pb.ReadersResponse) string {
 		listed[user] = true
 	}
 	for _, user := range people {
+		if t.pair.people == nil && o.blocked[entity.User(c.Caller.Tenant, user)][c.Caller.User] {
+			continue // A group does not name a reader who has blocked the author.
+		}
 		if t.present(user) && !listed[user] && t.pair.waits != user && t.read[user] >= seq && t.came[user] < seq && !o.resharing[sharer{c.Caller.Tenant, user}] && !t.privacy.discreet[user] {
 			return user + " has read the message, but is not listed"
 		}
