@@ -148,7 +148,7 @@ func TestOurClientRecoversOverRawTCP(t *testing.T) {
 	w.say(refs[0], "one")
 	w.say(refs[1], "two")
 	first.hears(t, "c:5 #1 one", "c:6 #1 two")
-	until(t, "both positions", func() bool { return len(first.Positions()) == 3 })
+	until(t, "the last position", func() bool { return first.Positions()["c:6"].Seq > 0 }) // It moves after the event was heard.
 	known := first.Positions()
 	want := map[string]client.Position{"u:ann": {Epoch: "e1", Seq: 1}, "c:5": {Epoch: "e1", Seq: 1}, "c:6": {Epoch: "e1", Seq: 1}}
 	if !maps.Equal(known, want) {

@@ -60,7 +60,11 @@ export class World {
   /** direct lets two people know each other. */
   async direct(one, other) {
     await other.call('Directs.Open', { user_id: one.id });
-    return (await one.call('Directs.Open', { user_id: other.id })).conversation_id; // This accepts the request.
+    const { conversation_id } = await one.call('Directs.Open', { user_id: other.id }); // This accepts the request.
+    // The conversation tells each of them a moment after its reply, and only then do their rules know each other.
+    const listed = async (p) => (await p.call('Dialogs.List', {})).dialogs?.some((d) => d.conversation_id === conversation_id);
+    await until(true, async () => await listed(one) && listed(other));
+    return conversation_id;
   }
 
   /** chat is how many stories begin: Ann has her chat with Bob open. He has no browser. */
