@@ -68,7 +68,9 @@ type ListCredentialsResponse struct {
 	Unusual         []*UnusualSignIn `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
 	NumberConfirmed bool             `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
 	NewNumber       *CredentialItem  `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
-	Former          []*FormerItem    `protobuf:"bytes,8,rep,name=former,proto3" json:"former,omitempty"`
+	Former          *FormerItem      `protobuf:"bytes,8,opt,name=former,proto3" json:"former,omitempty"`
+	Anchor          *CredentialItem  `protobuf:"bytes,9,opt,name=anchor,proto3" json:"anchor,omitempty"` // With `former`, it may not be among the credentials.
+	TakeBack        *TakeBackItem    `protobuf:"bytes,10,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -152,21 +154,32 @@ func (x *ListCredentialsResponse) GetNewNumber() *CredentialItem {
 	return nil
 }
 
-func (x *ListCredentialsResponse) GetFormer() []*FormerItem {
+func (x *ListCredentialsResponse) GetFormer() *FormerItem {
 	if x != nil {
 		return x.Former
 	}
 	return nil
 }
 
-// A FormerItem is an address, a number or another service that was replaced or removed, and can undo that with
-// SignIn.Finish.
+func (x *ListCredentialsResponse) GetAnchor() *CredentialItem {
+	if x != nil {
+		return x.Anchor
+	}
+	return nil
+}
+
+func (x *ListCredentialsResponse) GetTakeBack() *TakeBackItem {
+	if x != nil {
+		return x.TakeBack
+	}
+	return nil
+}
+
+// A FormerItem says that the anchor was replaced or removed, or put behind a second password.
 type FormerItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
-	Way    Credential_Way         `protobuf:"varint,1,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
-	Label  string                 `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
 	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like until.
-	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                 // It can take the account back.
 	// Ask whether it was them. The device that has made the change asks some hours later, as for a reminder.
 	Warn bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
 	// The account still has it. The change is a second password, where there was none.
@@ -205,20 +218,6 @@ func (*FormerItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *FormerItem) GetWay() Credential_Way {
-	if x != nil {
-		return x.Way
-	}
-	return Credential_WAY_UNSPECIFIED
-}
-
-func (x *FormerItem) GetLabel() string {
-	if x != nil {
-		return x.Label
-	}
-	return ""
-}
-
 func (x *FormerItem) GetLeftAt() int64 {
 	if x != nil {
 		return x.LeftAt
@@ -247,6 +246,60 @@ func (x *FormerItem) GetSecondPassword() bool {
 	return false
 }
 
+// A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
+// can change a credential or delete the account. Warn of it on all other devices.
+type TakeBackItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
+	Here          bool                   `protobuf:"varint,2,opt,name=here,proto3" json:"here,omitempty"` // This device has asked for it, and stays signed in.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeBackItem) Reset() {
+	*x = TakeBackItem{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeBackItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeBackItem) ProtoMessage() {}
+
+func (x *TakeBackItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeBackItem.ProtoReflect.Descriptor instead.
+func (*TakeBackItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TakeBackItem) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *TakeBackItem) GetHere() bool {
+	if x != nil {
+		return x.Here
+	}
+	return false
+}
+
 type CredentialItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -259,7 +312,7 @@ type CredentialItem struct {
 
 func (x *CredentialItem) Reset() {
 	*x = CredentialItem{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +324,7 @@ func (x *CredentialItem) String() string {
 func (*CredentialItem) ProtoMessage() {}
 
 func (x *CredentialItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +337,7 @@ func (x *CredentialItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialItem.ProtoReflect.Descriptor instead.
 func (*CredentialItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CredentialItem) GetId() uint32 {
@@ -328,7 +381,7 @@ type UnusualSignIn struct {
 
 func (x *UnusualSignIn) Reset() {
 	*x = UnusualSignIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +393,7 @@ func (x *UnusualSignIn) String() string {
 func (*UnusualSignIn) ProtoMessage() {}
 
 func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[4]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +406,7 @@ func (x *UnusualSignIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnusualSignIn.ProtoReflect.Descriptor instead.
 func (*UnusualSignIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UnusualSignIn) GetDeviceId() string {
@@ -389,7 +442,7 @@ type ConfirmIdentityRequest struct {
 
 func (x *ConfirmIdentityRequest) Reset() {
 	*x = ConfirmIdentityRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -401,7 +454,7 @@ func (x *ConfirmIdentityRequest) String() string {
 func (*ConfirmIdentityRequest) ProtoMessage() {}
 
 func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[5]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -414,7 +467,7 @@ func (x *ConfirmIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConfirmIdentityRequest) GetProof() *Proof {
@@ -446,7 +499,7 @@ type ConfirmIdentityResponse struct {
 
 func (x *ConfirmIdentityResponse) Reset() {
 	*x = ConfirmIdentityResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +511,7 @@ func (x *ConfirmIdentityResponse) String() string {
 func (*ConfirmIdentityResponse) ProtoMessage() {}
 
 func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[6]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +524,7 @@ func (x *ConfirmIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{7}
 }
 
 type AddCredentialRequest struct {
@@ -491,7 +544,7 @@ type AddCredentialRequest struct {
 
 func (x *AddCredentialRequest) Reset() {
 	*x = AddCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +556,7 @@ func (x *AddCredentialRequest) String() string {
 func (*AddCredentialRequest) ProtoMessage() {}
 
 func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[7]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +569,7 @@ func (x *AddCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialRequest.ProtoReflect.Descriptor instead.
 func (*AddCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AddCredentialRequest) GetProof() *Proof {
@@ -569,7 +622,7 @@ type AddCredentialResponse struct {
 
 func (x *AddCredentialResponse) Reset() {
 	*x = AddCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -581,7 +634,7 @@ func (x *AddCredentialResponse) String() string {
 func (*AddCredentialResponse) ProtoMessage() {}
 
 func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +647,7 @@ func (x *AddCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddCredentialResponse.ProtoReflect.Descriptor instead.
 func (*AddCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{9}
 }
 
 type NewPasskeyRequest struct {
@@ -606,7 +659,7 @@ type NewPasskeyRequest struct {
 
 func (x *NewPasskeyRequest) Reset() {
 	*x = NewPasskeyRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +671,7 @@ func (x *NewPasskeyRequest) String() string {
 func (*NewPasskeyRequest) ProtoMessage() {}
 
 func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +684,7 @@ func (x *NewPasskeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyRequest.ProtoReflect.Descriptor instead.
 func (*NewPasskeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NewPasskeyRequest) GetName() string {
@@ -651,7 +704,7 @@ type NewPasskeyResponse struct {
 
 func (x *NewPasskeyResponse) Reset() {
 	*x = NewPasskeyResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +716,7 @@ func (x *NewPasskeyResponse) String() string {
 func (*NewPasskeyResponse) ProtoMessage() {}
 
 func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +729,7 @@ func (x *NewPasskeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewPasskeyResponse.ProtoReflect.Descriptor instead.
 func (*NewPasskeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NewPasskeyResponse) GetChallenge() string {
@@ -704,7 +757,7 @@ type SetPasswordRequest struct {
 
 func (x *SetPasswordRequest) Reset() {
 	*x = SetPasswordRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +769,7 @@ func (x *SetPasswordRequest) String() string {
 func (*SetPasswordRequest) ProtoMessage() {}
 
 func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +782,7 @@ func (x *SetPasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordRequest.ProtoReflect.Descriptor instead.
 func (*SetPasswordRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetPasswordRequest) GetPassword() string {
@@ -761,7 +814,7 @@ type SetPasswordResponse struct {
 
 func (x *SetPasswordResponse) Reset() {
 	*x = SetPasswordResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +826,7 @@ func (x *SetPasswordResponse) String() string {
 func (*SetPasswordResponse) ProtoMessage() {}
 
 func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +839,7 @@ func (x *SetPasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPasswordResponse.ProtoReflect.Descriptor instead.
 func (*SetPasswordResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{13}
 }
 
 type RemoveCredentialRequest struct {
@@ -799,7 +852,7 @@ type RemoveCredentialRequest struct {
 
 func (x *RemoveCredentialRequest) Reset() {
 	*x = RemoveCredentialRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +864,7 @@ func (x *RemoveCredentialRequest) String() string {
 func (*RemoveCredentialRequest) ProtoMessage() {}
 
 func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +877,7 @@ func (x *RemoveCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialRequest.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveCredentialRequest) GetRequestId() string {
@@ -849,7 +902,7 @@ type RemoveCredentialResponse struct {
 
 func (x *RemoveCredentialResponse) Reset() {
 	*x = RemoveCredentialResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +914,7 @@ func (x *RemoveCredentialResponse) String() string {
 func (*RemoveCredentialResponse) ProtoMessage() {}
 
 func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +927,7 @@ func (x *RemoveCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredentialResponse.ProtoReflect.Descriptor instead.
 func (*RemoveCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{15}
 }
 
 type ShowLinkRequest struct {
@@ -886,7 +939,7 @@ type ShowLinkRequest struct {
 
 func (x *ShowLinkRequest) Reset() {
 	*x = ShowLinkRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +951,7 @@ func (x *ShowLinkRequest) String() string {
 func (*ShowLinkRequest) ProtoMessage() {}
 
 func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +964,7 @@ func (x *ShowLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkRequest.ProtoReflect.Descriptor instead.
 func (*ShowLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ShowLinkRequest) GetLink() string {
@@ -934,7 +987,7 @@ type ShowLinkResponse struct {
 
 func (x *ShowLinkResponse) Reset() {
 	*x = ShowLinkResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +999,7 @@ func (x *ShowLinkResponse) String() string {
 func (*ShowLinkResponse) ProtoMessage() {}
 
 func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1012,7 @@ func (x *ShowLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowLinkResponse.ProtoReflect.Descriptor instead.
 func (*ShowLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ShowLinkResponse) GetChallenge() string {
@@ -1010,7 +1063,7 @@ type RecognizeDeviceRequest struct {
 
 func (x *RecognizeDeviceRequest) Reset() {
 	*x = RecognizeDeviceRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1075,7 @@ func (x *RecognizeDeviceRequest) String() string {
 func (*RecognizeDeviceRequest) ProtoMessage() {}
 
 func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1088,7 @@ func (x *RecognizeDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecognizeDeviceRequest) GetRequestId() string {
@@ -1067,7 +1120,7 @@ type RecognizeDeviceResponse struct {
 
 func (x *RecognizeDeviceResponse) Reset() {
 	*x = RecognizeDeviceResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1132,7 @@ func (x *RecognizeDeviceResponse) String() string {
 func (*RecognizeDeviceResponse) ProtoMessage() {}
 
 func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1145,7 @@ func (x *RecognizeDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecognizeDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RecognizeDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
 }
 
 type SetResetRequest struct {
@@ -1105,7 +1158,7 @@ type SetResetRequest struct {
 
 func (x *SetResetRequest) Reset() {
 	*x = SetResetRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1170,7 @@ func (x *SetResetRequest) String() string {
 func (*SetResetRequest) ProtoMessage() {}
 
 func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1183,7 @@ func (x *SetResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetRequest.ProtoReflect.Descriptor instead.
 func (*SetResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetResetRequest) GetRequestId() string {
@@ -1155,7 +1208,7 @@ type SetResetResponse struct {
 
 func (x *SetResetResponse) Reset() {
 	*x = SetResetResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1220,7 @@ func (x *SetResetResponse) String() string {
 func (*SetResetResponse) ProtoMessage() {}
 
 func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1233,7 @@ func (x *SetResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResetResponse.ProtoReflect.Descriptor instead.
 func (*SetResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
 }
 
 type StopNewNumberRequest struct {
@@ -1192,7 +1245,7 @@ type StopNewNumberRequest struct {
 
 func (x *StopNewNumberRequest) Reset() {
 	*x = StopNewNumberRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1257,7 @@ func (x *StopNewNumberRequest) String() string {
 func (*StopNewNumberRequest) ProtoMessage() {}
 
 func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1270,7 @@ func (x *StopNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*StopNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StopNewNumberRequest) GetRequestId() string {
@@ -1235,7 +1288,7 @@ type StopNewNumberResponse struct {
 
 func (x *StopNewNumberResponse) Reset() {
 	*x = StopNewNumberResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1300,7 @@ func (x *StopNewNumberResponse) String() string {
 func (*StopNewNumberResponse) ProtoMessage() {}
 
 func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1313,95 @@ func (x *StopNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
+}
+
+type StopTakeBackRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Proof         *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
+	Installation  *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopTakeBackRequest) Reset() {
+	*x = StopTakeBackRequest{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopTakeBackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopTakeBackRequest) ProtoMessage() {}
+
+func (x *StopTakeBackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopTakeBackRequest.ProtoReflect.Descriptor instead.
+func (*StopTakeBackRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *StopTakeBackRequest) GetProof() *Proof {
+	if x != nil {
+		return x.Proof
+	}
+	return nil
+}
+
+func (x *StopTakeBackRequest) GetInstallation() *Installation {
+	if x != nil {
+		return x.Installation
+	}
+	return nil
+}
+
+type StopTakeBackResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopTakeBackResponse) Reset() {
+	*x = StopTakeBackResponse{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopTakeBackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopTakeBackResponse) ProtoMessage() {}
+
+func (x *StopTakeBackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopTakeBackResponse.ProtoReflect.Descriptor instead.
+func (*StopTakeBackResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
 type SecurityLogRequest struct {
@@ -1273,7 +1414,7 @@ type SecurityLogRequest struct {
 
 func (x *SecurityLogRequest) Reset() {
 	*x = SecurityLogRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1285,7 +1426,7 @@ func (x *SecurityLogRequest) String() string {
 func (*SecurityLogRequest) ProtoMessage() {}
 
 func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1298,7 +1439,7 @@ func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogRequest.ProtoReflect.Descriptor instead.
 func (*SecurityLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SecurityLogRequest) GetCursor() string {
@@ -1325,7 +1466,7 @@ type SecurityLogResponse struct {
 
 func (x *SecurityLogResponse) Reset() {
 	*x = SecurityLogResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1337,7 +1478,7 @@ func (x *SecurityLogResponse) String() string {
 func (*SecurityLogResponse) ProtoMessage() {}
 
 func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1350,7 +1491,7 @@ func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogResponse.ProtoReflect.Descriptor instead.
 func (*SecurityLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SecurityLogResponse) GetEntries() []*SecurityEntry {
@@ -1376,7 +1517,7 @@ type CredentialsChanged struct {
 
 func (x *CredentialsChanged) Reset() {
 	*x = CredentialsChanged{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1529,7 @@ func (x *CredentialsChanged) String() string {
 func (*CredentialsChanged) ProtoMessage() {}
 
 func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1542,7 @@ func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialsChanged.ProtoReflect.Descriptor instead.
 func (*CredentialsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{28}
 }
 
 // SignedIn says that a device has proved who uses it.
@@ -1417,7 +1558,7 @@ type SignedIn struct {
 
 func (x *SignedIn) Reset() {
 	*x = SignedIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1570,7 @@ func (x *SignedIn) String() string {
 func (*SignedIn) ProtoMessage() {}
 
 func (x *SignedIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1583,7 @@ func (x *SignedIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedIn.ProtoReflect.Descriptor instead.
 func (*SignedIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SignedIn) GetDeviceId() string {
@@ -1478,7 +1619,7 @@ var File_actors_feature_signin_credentials_proto protoreflect.FileDescriptor
 const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"'actors/feature/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x18\n" +
-	"\x16ListCredentialsRequest\"\xee\x02\n" +
+	"\x16ListCredentialsRequest\"\xd3\x03\n" +
 	"\x17ListCredentialsResponse\x129\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x17.kith.v1.CredentialItemR\vcredentials\x12\x1c\n" +
 	"\tconfirmed\x18\x02 \x01(\bR\tconfirmed\x12\x1d\n" +
@@ -1489,15 +1630,19 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x10number_confirmed\x18\x06 \x01(\bR\x0fnumberConfirmed\x126\n" +
 	"\n" +
 	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\x12+\n" +
-	"\x06former\x18\b \x03(\v2\x13.kith.v1.FormerItemR\x06former\"\xb9\x01\n" +
+	"\x06former\x18\b \x01(\v2\x13.kith.v1.FormerItemR\x06former\x12/\n" +
+	"\x06anchor\x18\t \x01(\v2\x17.kith.v1.CredentialItemR\x06anchor\x122\n" +
+	"\ttake_back\x18\n" +
+	" \x01(\v2\x15.kith.v1.TakeBackItemR\btakeBack\"\x84\x01\n" +
 	"\n" +
-	"FormerItem\x12)\n" +
-	"\x03way\x18\x01 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
-	"\x05label\x18\x02 \x01(\tR\x05label\x12\x17\n" +
+	"FormerItem\x12\x17\n" +
 	"\aleft_at\x18\x03 \x01(\x03R\x06leftAt\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04warn\x18\x05 \x01(\bR\x04warn\x12'\n" +
-	"\x0fsecond_password\x18\x06 \x01(\bR\x0esecondPassword\"|\n" +
+	"\x0fsecond_password\x18\x06 \x01(\bR\x0esecondPasswordJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"2\n" +
+	"\fTakeBackItem\x12\x0e\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
+	"\x04here\x18\x02 \x01(\bR\x04here\"|\n" +
 	"\x0eCredentialItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
 	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
@@ -1558,7 +1703,11 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x14StopNewNumberRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x17\n" +
-	"\x15StopNewNumberResponse\"B\n" +
+	"\x15StopNewNumberResponse\"v\n" +
+	"\x13StopTakeBackRequest\x12$\n" +
+	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x129\n" +
+	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x16\n" +
+	"\x14StopTakeBackResponse\"B\n" +
 	"\x12SecurityLogRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
@@ -1570,7 +1719,7 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x03 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xdb\a\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xb8\b\n" +
 	"\vCredentials\x12\\\n" +
 	"\x04List\x12\x1f.kith.v1.ListCredentialsRequest\x1a .kith.v1.ListCredentialsResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x06\x90\x02\x01\x12\\\n" +
@@ -1587,7 +1736,9 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tRecognize\x12\x1f.kith.v1.RecognizeDeviceRequest\x1a .kith.v1.RecognizeDeviceResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01x\x06\x12Q\n" +
 	"\bSetReset\x12\x18.kith.v1.SetResetRequest\x1a\x19.kith.v1.SetResetResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12`\n" +
-	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12Q\n" +
+	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12[\n" +
+	"\fStopTakeBack\x12\x1c.kith.v1.StopTakeBackRequest\x1a\x1d.kith.v1.StopTakeBackResponse\"\x0e\x8a\xb5\x18\n" +
+	"@\x01H\x01P\x01`\x01x\x06\x12Q\n" +
 	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1602,80 +1753,88 @@ func file_actors_feature_signin_credentials_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_credentials_proto_rawDescData
 }
 
-var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*ListCredentialsRequest)(nil),   // 0: kith.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),  // 1: kith.v1.ListCredentialsResponse
 	(*FormerItem)(nil),               // 2: kith.v1.FormerItem
-	(*CredentialItem)(nil),           // 3: kith.v1.CredentialItem
-	(*UnusualSignIn)(nil),            // 4: kith.v1.UnusualSignIn
-	(*ConfirmIdentityRequest)(nil),   // 5: kith.v1.ConfirmIdentityRequest
-	(*ConfirmIdentityResponse)(nil),  // 6: kith.v1.ConfirmIdentityResponse
-	(*AddCredentialRequest)(nil),     // 7: kith.v1.AddCredentialRequest
-	(*AddCredentialResponse)(nil),    // 8: kith.v1.AddCredentialResponse
-	(*NewPasskeyRequest)(nil),        // 9: kith.v1.NewPasskeyRequest
-	(*NewPasskeyResponse)(nil),       // 10: kith.v1.NewPasskeyResponse
-	(*SetPasswordRequest)(nil),       // 11: kith.v1.SetPasswordRequest
-	(*SetPasswordResponse)(nil),      // 12: kith.v1.SetPasswordResponse
-	(*RemoveCredentialRequest)(nil),  // 13: kith.v1.RemoveCredentialRequest
-	(*RemoveCredentialResponse)(nil), // 14: kith.v1.RemoveCredentialResponse
-	(*ShowLinkRequest)(nil),          // 15: kith.v1.ShowLinkRequest
-	(*ShowLinkResponse)(nil),         // 16: kith.v1.ShowLinkResponse
-	(*RecognizeDeviceRequest)(nil),   // 17: kith.v1.RecognizeDeviceRequest
-	(*RecognizeDeviceResponse)(nil),  // 18: kith.v1.RecognizeDeviceResponse
-	(*SetResetRequest)(nil),          // 19: kith.v1.SetResetRequest
-	(*SetResetResponse)(nil),         // 20: kith.v1.SetResetResponse
-	(*StopNewNumberRequest)(nil),     // 21: kith.v1.StopNewNumberRequest
-	(*StopNewNumberResponse)(nil),    // 22: kith.v1.StopNewNumberResponse
-	(*SecurityLogRequest)(nil),       // 23: kith.v1.SecurityLogRequest
-	(*SecurityLogResponse)(nil),      // 24: kith.v1.SecurityLogResponse
-	(*CredentialsChanged)(nil),       // 25: kith.v1.CredentialsChanged
-	(*SignedIn)(nil),                 // 26: kith.v1.SignedIn
-	(Credential_Way)(0),              // 27: kith.v1.Credential.Way
-	(*SecurityEntry)(nil),            // 28: kith.v1.SecurityEntry
-	(*Proof)(nil),                    // 29: kith.v1.Proof
-	(*Installation)(nil),             // 30: kith.v1.Installation
+	(*TakeBackItem)(nil),             // 3: kith.v1.TakeBackItem
+	(*CredentialItem)(nil),           // 4: kith.v1.CredentialItem
+	(*UnusualSignIn)(nil),            // 5: kith.v1.UnusualSignIn
+	(*ConfirmIdentityRequest)(nil),   // 6: kith.v1.ConfirmIdentityRequest
+	(*ConfirmIdentityResponse)(nil),  // 7: kith.v1.ConfirmIdentityResponse
+	(*AddCredentialRequest)(nil),     // 8: kith.v1.AddCredentialRequest
+	(*AddCredentialResponse)(nil),    // 9: kith.v1.AddCredentialResponse
+	(*NewPasskeyRequest)(nil),        // 10: kith.v1.NewPasskeyRequest
+	(*NewPasskeyResponse)(nil),       // 11: kith.v1.NewPasskeyResponse
+	(*SetPasswordRequest)(nil),       // 12: kith.v1.SetPasswordRequest
+	(*SetPasswordResponse)(nil),      // 13: kith.v1.SetPasswordResponse
+	(*RemoveCredentialRequest)(nil),  // 14: kith.v1.RemoveCredentialRequest
+	(*RemoveCredentialResponse)(nil), // 15: kith.v1.RemoveCredentialResponse
+	(*ShowLinkRequest)(nil),          // 16: kith.v1.ShowLinkRequest
+	(*ShowLinkResponse)(nil),         // 17: kith.v1.ShowLinkResponse
+	(*RecognizeDeviceRequest)(nil),   // 18: kith.v1.RecognizeDeviceRequest
+	(*RecognizeDeviceResponse)(nil),  // 19: kith.v1.RecognizeDeviceResponse
+	(*SetResetRequest)(nil),          // 20: kith.v1.SetResetRequest
+	(*SetResetResponse)(nil),         // 21: kith.v1.SetResetResponse
+	(*StopNewNumberRequest)(nil),     // 22: kith.v1.StopNewNumberRequest
+	(*StopNewNumberResponse)(nil),    // 23: kith.v1.StopNewNumberResponse
+	(*StopTakeBackRequest)(nil),      // 24: kith.v1.StopTakeBackRequest
+	(*StopTakeBackResponse)(nil),     // 25: kith.v1.StopTakeBackResponse
+	(*SecurityLogRequest)(nil),       // 26: kith.v1.SecurityLogRequest
+	(*SecurityLogResponse)(nil),      // 27: kith.v1.SecurityLogResponse
+	(*CredentialsChanged)(nil),       // 28: kith.v1.CredentialsChanged
+	(*SignedIn)(nil),                 // 29: kith.v1.SignedIn
+	(Credential_Way)(0),              // 30: kith.v1.Credential.Way
+	(*SecurityEntry)(nil),            // 31: kith.v1.SecurityEntry
+	(*Proof)(nil),                    // 32: kith.v1.Proof
+	(*Installation)(nil),             // 33: kith.v1.Installation
 }
 var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
-	3,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
-	4,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
-	3,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
+	4,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
+	5,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
+	4,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
 	2,  // 3: kith.v1.ListCredentialsResponse.former:type_name -> kith.v1.FormerItem
-	27, // 4: kith.v1.FormerItem.way:type_name -> kith.v1.Credential.Way
-	27, // 5: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
-	28, // 6: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
-	29, // 7: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
-	30, // 8: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
-	29, // 9: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
-	30, // 10: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
-	28, // 11: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
-	0,  // 12: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
-	5,  // 13: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
-	7,  // 14: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
-	9,  // 15: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
-	11, // 16: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
-	13, // 17: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
-	15, // 18: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
-	17, // 19: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
-	19, // 20: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
-	21, // 21: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
-	23, // 22: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
-	1,  // 23: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
-	6,  // 24: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
-	8,  // 25: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
-	10, // 26: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
-	12, // 27: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
-	14, // 28: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
-	16, // 29: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
-	18, // 30: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
-	20, // 31: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
-	22, // 32: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
-	24, // 33: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
-	23, // [23:34] is the sub-list for method output_type
-	12, // [12:23] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	4,  // 4: kith.v1.ListCredentialsResponse.anchor:type_name -> kith.v1.CredentialItem
+	3,  // 5: kith.v1.ListCredentialsResponse.take_back:type_name -> kith.v1.TakeBackItem
+	30, // 6: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
+	31, // 7: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
+	32, // 8: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
+	33, // 9: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
+	32, // 10: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
+	33, // 11: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
+	32, // 12: kith.v1.StopTakeBackRequest.proof:type_name -> kith.v1.Proof
+	33, // 13: kith.v1.StopTakeBackRequest.installation:type_name -> kith.v1.Installation
+	31, // 14: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
+	0,  // 15: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
+	6,  // 16: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
+	8,  // 17: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
+	10, // 18: kith.v1.Credentials.NewPasskey:input_type -> kith.v1.NewPasskeyRequest
+	12, // 19: kith.v1.Credentials.SetPassword:input_type -> kith.v1.SetPasswordRequest
+	14, // 20: kith.v1.Credentials.Remove:input_type -> kith.v1.RemoveCredentialRequest
+	16, // 21: kith.v1.Credentials.ShowLink:input_type -> kith.v1.ShowLinkRequest
+	18, // 22: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
+	20, // 23: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
+	22, // 24: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
+	24, // 25: kith.v1.Credentials.StopTakeBack:input_type -> kith.v1.StopTakeBackRequest
+	26, // 26: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
+	1,  // 27: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
+	7,  // 28: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
+	9,  // 29: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
+	11, // 30: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
+	13, // 31: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
+	15, // 32: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
+	17, // 33: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
+	19, // 34: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
+	21, // 35: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
+	23, // 36: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
+	25, // 37: kith.v1.Credentials.StopTakeBack:output_type -> kith.v1.StopTakeBackResponse
+	27, // 38: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
+	27, // [27:39] is the sub-list for method output_type
+	15, // [15:27] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_credentials_proto_init() }
@@ -1692,7 +1851,7 @@ func file_actors_feature_signin_credentials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

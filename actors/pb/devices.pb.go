@@ -1054,8 +1054,9 @@ type Login struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
-	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"` // A hash of the id of the request that has rotated it last.
-	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`  // It has created the account, and was not rotated yet.
+	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`                  // A hash of the id of the request that has rotated it last.
+	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`                   // It has created the account, and was not rotated yet.
+	TookBack      bool                   `protobuf:"varint,5,opt,name=took_back,json=tookBack,proto3" json:"took_back,omitempty"` // The sign-in has taken the account back, or has begun to.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1114,6 +1115,13 @@ func (x *Login) GetRequest() uint64 {
 func (x *Login) GetCreated() bool {
 	if x != nil {
 		return x.Created
+	}
+	return false
+}
+
+func (x *Login) GetTookBack() bool {
+	if x != nil {
+		return x.TookBack
 	}
 	return false
 }
@@ -1301,12 +1309,13 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
 	"\x04city\x18\t \x01(\tR\x04city\x12\x1a\n" +
 	"\x05extra\x18\n" +
-	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"i\n" +
+	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"\x86\x01\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x18\n" +
-	"\acreated\x18\x04 \x01(\bR\acreated\"\xfa\x01\n" +
+	"\acreated\x18\x04 \x01(\bR\acreated\x12\x1b\n" +
+	"\ttook_back\x18\x05 \x01(\bR\btookBack\"\xfa\x01\n" +
 	"\tSignedOut\x123\n" +
 	"\adevices\x18\x01 \x03(\v2\x19.kith.v1.SignedOut.DeviceR\adevices\x12%\n" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +

@@ -350,6 +350,7 @@ func (m *Login) CloneVT() *Login {
 	r.Rotations = m.Rotations
 	r.Request = m.Request
 	r.Created = m.Created
+	r.TookBack = m.TookBack
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1297,6 +1298,16 @@ func (m *Login) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.TookBack {
+		i--
+		if m.TookBack {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Created {
 		i--
 		if m.Created {
@@ -1779,6 +1790,9 @@ func (m *Login) SizeVT() (n int) {
 		n += 9
 	}
 	if m.Created {
+		n += 2
+	}
+	if m.TookBack {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -4001,6 +4015,26 @@ func (m *Login) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Created = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TookBack", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.TookBack = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

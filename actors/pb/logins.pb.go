@@ -1116,7 +1116,7 @@ type LookAtLoginResponse struct {
 	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
 	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
-	Former        []*FormerName          `protobuf:"bytes,6,rep,name=former,proto3" json:"former,omitempty"`                   // Those that can undo their change.
+	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it can undo its change.
 	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1187,7 +1187,7 @@ func (x *LookAtLoginResponse) GetErased() bool {
 	return false
 }
 
-func (x *LookAtLoginResponse) GetFormer() []*FormerName {
+func (x *LookAtLoginResponse) GetFormer() *FormerName {
 	if x != nil {
 		return x.Former
 	}
@@ -1293,8 +1293,8 @@ type EnterRequest struct {
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
 	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
-	Undo          bool                   `protobuf:"varint,11,opt,name=undo,proto3" json:"undo,omitempty"`        // The first credential may be a former one.
-	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // With undo, as in HoldNameRequest.
+	TakeBack      bool                   `protobuf:"varint,11,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"` // The first credential may then be a former one.
+	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"`                  // With take_back, as in HoldNameRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1399,9 +1399,9 @@ func (x *EnterRequest) GetDataCentre() bool {
 	return false
 }
 
-func (x *EnterRequest) GetUndo() bool {
+func (x *EnterRequest) GetTakeBack() bool {
 	if x != nil {
-		return x.Undo
+		return x.TakeBack
 	}
 	return false
 }
@@ -2318,6 +2318,158 @@ func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
+type EndTakeBackRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndTakeBackRequest) Reset() {
+	*x = EndTakeBackRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndTakeBackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndTakeBackRequest) ProtoMessage() {}
+
+func (x *EndTakeBackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndTakeBackRequest.ProtoReflect.Descriptor instead.
+func (*EndTakeBackRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+}
+
+type EndTakeBackResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndTakeBackResponse) Reset() {
+	*x = EndTakeBackResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndTakeBackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndTakeBackResponse) ProtoMessage() {}
+
+func (x *EndTakeBackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndTakeBackResponse.ProtoReflect.Descriptor instead.
+func (*EndTakeBackResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+}
+
+type ObjectToTakeBackRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectToTakeBackRequest) Reset() {
+	*x = ObjectToTakeBackRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectToTakeBackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectToTakeBackRequest) ProtoMessage() {}
+
+func (x *ObjectToTakeBackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectToTakeBackRequest.ProtoReflect.Descriptor instead.
+func (*ObjectToTakeBackRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *ObjectToTakeBackRequest) GetProved() *Proved {
+	if x != nil {
+		return x.Proved
+	}
+	return nil
+}
+
+type ObjectToTakeBackResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectToTakeBackResponse) Reset() {
+	*x = ObjectToTakeBackResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectToTakeBackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectToTakeBackResponse) ProtoMessage() {}
+
+func (x *ObjectToTakeBackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectToTakeBackResponse.ProtoReflect.Descriptor instead.
+func (*ObjectToTakeBackResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+}
+
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
 type Attempts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2329,7 +2481,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2493,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2506,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2382,7 +2534,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2546,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2559,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2437,7 +2589,7 @@ type FormerHolder struct {
 
 func (x *FormerHolder) Reset() {
 	*x = FormerHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2601,7 @@ func (x *FormerHolder) String() string {
 func (*FormerHolder) ProtoMessage() {}
 
 func (x *FormerHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2614,7 @@ func (x *FormerHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
 func (*FormerHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FormerHolder) GetUserId() string {
@@ -2497,7 +2649,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2509,7 +2661,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2522,7 +2674,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -2554,14 +2706,13 @@ type KnownDevice struct {
 	Reminder          *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                                               // Its first sign-in, until the owner has accepted it some hours later.
 	AcceptedBy        []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"`                         // Devices that have, but are in doubt themselves.
 	NumberConfirmedAt int64                  `protobuf:"varint,12,opt,name=number_confirmed_at,json=numberConfirmedAt,proto3" json:"number_confirmed_at,omitempty"` // When it has last had a code for the phone number.
-	ConfirmedWith     uint32                 `protobuf:"varint,13,opt,name=confirmed_with,json=confirmedWith,proto3" json:"confirmed_with,omitempty"`               // The id of the credential that it has proved at confirmed_at.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2573,7 +2724,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2586,7 +2737,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2673,39 +2824,31 @@ func (x *KnownDevice) GetNumberConfirmedAt() int64 {
 	return 0
 }
 
-func (x *KnownDevice) GetConfirmedWith() uint32 {
-	if x != nil {
-		return x.ConfirmedWith
-	}
-	return 0
-}
-
-// A BegunWait is that of a device after an unusual sign-in. It stays when the device is signed out.
-type BegunWait struct {
+// A TakeBack waits, because the device that has asked for it has to.
+type TakeBack struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds, like the other. 0: it begins again.
-	KeptUntil     int64                  `protobuf:"varint,2,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
-	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`         // The id of the credential that the device has proved.
-	Objected      bool                   `protobuf:"varint,4,opt,name=objected,proto3" json:"objected,omitempty"` // It was called a stranger.
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // The anchor.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                // The end of the wait, in Unix milliseconds.
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`         // That stays signed in.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BegunWait) Reset() {
-	*x = BegunWait{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+func (x *TakeBack) Reset() {
+	*x = TakeBack{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BegunWait) String() string {
+func (x *TakeBack) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BegunWait) ProtoMessage() {}
+func (*TakeBack) ProtoMessage() {}
 
-func (x *BegunWait) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+func (x *TakeBack) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,37 +2859,30 @@ func (x *BegunWait) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BegunWait.ProtoReflect.Descriptor instead.
-func (*BegunWait) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+// Deprecated: Use TakeBack.ProtoReflect.Descriptor instead.
+func (*TakeBack) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
 }
 
-func (x *BegunWait) GetEndsAt() int64 {
+func (x *TakeBack) GetCredential() *Credential {
 	if x != nil {
-		return x.EndsAt
+		return x.Credential
+	}
+	return nil
+}
+
+func (x *TakeBack) GetAt() int64 {
+	if x != nil {
+		return x.At
 	}
 	return 0
 }
 
-func (x *BegunWait) GetKeptUntil() int64 {
+func (x *TakeBack) GetDevice() string {
 	if x != nil {
-		return x.KeptUntil
+		return x.Device
 	}
-	return 0
-}
-
-func (x *BegunWait) GetRank() uint32 {
-	if x != nil {
-		return x.Rank
-	}
-	return 0
-}
-
-func (x *BegunWait) GetObjected() bool {
-	if x != nil {
-		return x.Objected
-	}
-	return false
+	return ""
 }
 
 // A UsedProof cannot be used again.
@@ -2760,7 +2896,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2908,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2921,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2802,8 +2938,8 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
-// A FormerName is an address, a number or another service that was replaced or removed, or that a new second
-// password has made useless. Its key is the id of the credential.
+// A FormerName is an anchor that was replaced or removed, or that a new second password has made useless.
+// Its key is the id of the credential.
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
@@ -2811,14 +2947,13 @@ type FormerName struct {
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                 // It can undo the change.
 	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`             // There was a second password that it could not undo.
 	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`  // The device.
-	Since         int64                  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`                 // When the change began with a second password; 0: at left_at.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2830,7 +2965,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2843,7 +2978,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -2881,13 +3016,6 @@ func (x *FormerName) GetLeftBy() string {
 	return ""
 }
 
-func (x *FormerName) GetSince() int64 {
-	if x != nil {
-		return x.Since
-	}
-	return 0
-}
-
 // A NewNumber replaces the user's phone number after a wait, because there was no code for the old one.
 type NewNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2899,7 +3027,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3039,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3052,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -2956,7 +3084,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3096,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3109,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -3121,11 +3249,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
 	"\x06exists\x18\x04 \x01(\bR\x06exists\x12\x16\n" +
 	"\x06erased\x18\x05 \x01(\bR\x06erased\x12+\n" +
-	"\x06former\x18\x06 \x03(\v2\x13.kith.v1.FormerNameR\x06former\x12\x19\n" +
+	"\x06former\x18\x06 \x01(\v2\x13.kith.v1.FormerNameR\x06former\x12\x19\n" +
 	"\bkept_out\x18\a \x01(\bR\akeptOut\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
-	"\x15CreateAccountResponse\"\xd6\x02\n" +
+	"\x15CreateAccountResponse\"\xdf\x02\n" +
 	"\fEnterRequest\x12%\n" +
 	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
 	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
@@ -3138,8 +3266,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06region\x18\t \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x1f\n" +
 	"\vdata_centre\x18\n" +
 	" \x01(\bR\n" +
-	"dataCentre\x12\x12\n" +
-	"\x04undo\x18\v \x01(\bR\x04undo\x12\x1a\n" +
+	"dataCentre\x12\x1b\n" +
+	"\ttake_back\x18\v \x01(\bR\btakeBack\x12\x1a\n" +
 	"\breplaces\x18\f \x01(\tR\breplaces\"_\n" +
 	"\x06Region\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
@@ -3185,7 +3313,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0fEndResetRequest\"\x12\n" +
 	"\x10EndResetResponse\"\x16\n" +
 	"\x14TakeNewNumberRequest\"\x17\n" +
-	"\x15TakeNewNumberResponse\"\xd3\x02\n" +
+	"\x15TakeNewNumberResponse\"\x14\n" +
+	"\x12EndTakeBackRequest\"\x15\n" +
+	"\x13EndTakeBackResponse\"B\n" +
+	"\x17ObjectToTakeBackRequest\x12'\n" +
+	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\"\x1a\n" +
+	"\x18ObjectToTakeBackResponse\"\xd3\x02\n" +
 	"\bAttempts\x125\n" +
 	"\battempts\x18\x01 \x03(\v2\x19.kith.v1.Attempts.AttemptR\battempts\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\xb1\x01\n" +
@@ -3208,7 +3341,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xd9\x04\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -3225,18 +3358,16 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt\x12+\n" +
-	"\x0econfirmed_with\x18\r \x01(\rB\x04\xb0\xb5\x18\x01R\rconfirmedWith:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xf7\x01\n" +
-	"\tBegunWait\x12\x17\n" +
-	"\aends_at\x18\x01 \x01(\x03R\x06endsAt\x12\x1d\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xd7\x01\n" +
+	"\bTakeBack\x123\n" +
 	"\n" +
-	"kept_until\x18\x02 \x01(\x03R\tkeptUntil\x12\x18\n" +
-	"\x04rank\x18\x03 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank\x12 \n" +
-	"\bobjected\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\bobjected:v\x9a\xb5\x18r\b\x9b\x02\x1aFto keep a stolen device from making their new one wait again and again*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01r\n" +
-	"kept_until\"\x84\x01\n" +
+	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
+	"credential\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
+	"\x06device\x18\x03 \x01(\tB\x04\xb0\xb5\x18\x01R\x06device:h\x9a\xb5\x18d\b\x9b\x02\x1aOto give them their account back although somebody else has one of their devices*\bsecurity0\x01@\x01X\x01\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xca\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xb4\x02\n" +
 	"\n" +
 	"FormerName\x123\n" +
 	"\n" +
@@ -3245,13 +3376,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1e\n" +
 	"\aguarded\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\aguarded\x12\x1d\n" +
-	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy\x12\x1a\n" +
-	"\x05since\x18\a \x01(\x03B\x04\xb0\xb5\x18\x01R\x05since:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05\"\xba\x01\n" +
+	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05J\x04\b\a\x10\b\"\xba\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12 \n" +
-	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xfa\f\n" +
+	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xb7\x0e\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -3280,7 +3410,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\rTakeNewNumber\x12\x1d.kith.v1.TakeNewNumberRequest\x1a\x1e.kith.v1.TakeNewNumberResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
+	"\vEndTakeBack\x12\x1b.kith.v1.EndTakeBackRequest\x1a\x1c.kith.v1.EndTakeBackResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12e\n" +
+	"\x10ObjectToTakeBack\x12 .kith.v1.ObjectToTakeBackRequest\x1a!.kith.v1.ObjectToTakeBackResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_signin_logins_proto_rawDescOnce sync.Once
@@ -3295,133 +3428,143 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
-	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
-	(*Proved)(nil),                  // 1: kith.v1.Proved
-	(*Ticket)(nil),                  // 2: kith.v1.Ticket
-	(*BeginAttemptRequest)(nil),     // 3: kith.v1.BeginAttemptRequest
-	(*BeginAttemptResponse)(nil),    // 4: kith.v1.BeginAttemptResponse
-	(*TryCodeRequest)(nil),          // 5: kith.v1.TryCodeRequest
-	(*TryCodeResponse)(nil),         // 6: kith.v1.TryCodeResponse
-	(*WithdrawAttemptRequest)(nil),  // 7: kith.v1.WithdrawAttemptRequest
-	(*WithdrawAttemptResponse)(nil), // 8: kith.v1.WithdrawAttemptResponse
-	(*NameHolderRequest)(nil),       // 9: kith.v1.NameHolderRequest
-	(*NameHolderResponse)(nil),      // 10: kith.v1.NameHolderResponse
-	(*HoldNameRequest)(nil),         // 11: kith.v1.HoldNameRequest
-	(*HoldNameResponse)(nil),        // 12: kith.v1.HoldNameResponse
-	(*ReleaseNameRequest)(nil),      // 13: kith.v1.ReleaseNameRequest
-	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
-	(*LeaveNameRequest)(nil),        // 15: kith.v1.LeaveNameRequest
-	(*LeaveNameResponse)(nil),       // 16: kith.v1.LeaveNameResponse
-	(*BarNameRequest)(nil),          // 17: kith.v1.BarNameRequest
-	(*BarNameResponse)(nil),         // 18: kith.v1.BarNameResponse
-	(*LookAtLoginRequest)(nil),      // 19: kith.v1.LookAtLoginRequest
-	(*LookAtLoginResponse)(nil),     // 20: kith.v1.LookAtLoginResponse
-	(*CreateAccountRequest)(nil),    // 21: kith.v1.CreateAccountRequest
-	(*CreateAccountResponse)(nil),   // 22: kith.v1.CreateAccountResponse
-	(*EnterRequest)(nil),            // 23: kith.v1.EnterRequest
-	(*Region)(nil),                  // 24: kith.v1.Region
-	(*EnterResponse)(nil),           // 25: kith.v1.EnterResponse
-	(*RotateRequest)(nil),           // 26: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 27: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 28: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 29: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),   // 30: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),  // 31: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),   // 32: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),  // 33: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),        // 34: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 35: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),   // 36: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),  // 37: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),         // 38: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 39: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 40: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 41: kith.v1.EndResetResponse
-	(*TakeNewNumberRequest)(nil),    // 42: kith.v1.TakeNewNumberRequest
-	(*TakeNewNumberResponse)(nil),   // 43: kith.v1.TakeNewNumberResponse
-	(*Attempts)(nil),                // 44: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 45: kith.v1.CredentialHolder
-	(*FormerHolder)(nil),            // 46: kith.v1.FormerHolder
-	(*BarredName)(nil),              // 47: kith.v1.BarredName
-	(*KnownDevice)(nil),             // 48: kith.v1.KnownDevice
-	(*BegunWait)(nil),               // 49: kith.v1.BegunWait
-	(*UsedProof)(nil),               // 50: kith.v1.UsedProof
-	(*FormerName)(nil),              // 51: kith.v1.FormerName
-	(*NewNumber)(nil),               // 52: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),        // 53: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 54: kith.v1.Credential
-	(Credential_Way)(0),             // 55: kith.v1.Credential.Way
-	(*SecondFactor)(nil),            // 56: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 57: kith.v1.SecurityEntry
+	(Ticket_Use)(0),                  // 0: kith.v1.Ticket.Use
+	(*Proved)(nil),                   // 1: kith.v1.Proved
+	(*Ticket)(nil),                   // 2: kith.v1.Ticket
+	(*BeginAttemptRequest)(nil),      // 3: kith.v1.BeginAttemptRequest
+	(*BeginAttemptResponse)(nil),     // 4: kith.v1.BeginAttemptResponse
+	(*TryCodeRequest)(nil),           // 5: kith.v1.TryCodeRequest
+	(*TryCodeResponse)(nil),          // 6: kith.v1.TryCodeResponse
+	(*WithdrawAttemptRequest)(nil),   // 7: kith.v1.WithdrawAttemptRequest
+	(*WithdrawAttemptResponse)(nil),  // 8: kith.v1.WithdrawAttemptResponse
+	(*NameHolderRequest)(nil),        // 9: kith.v1.NameHolderRequest
+	(*NameHolderResponse)(nil),       // 10: kith.v1.NameHolderResponse
+	(*HoldNameRequest)(nil),          // 11: kith.v1.HoldNameRequest
+	(*HoldNameResponse)(nil),         // 12: kith.v1.HoldNameResponse
+	(*ReleaseNameRequest)(nil),       // 13: kith.v1.ReleaseNameRequest
+	(*ReleaseNameResponse)(nil),      // 14: kith.v1.ReleaseNameResponse
+	(*LeaveNameRequest)(nil),         // 15: kith.v1.LeaveNameRequest
+	(*LeaveNameResponse)(nil),        // 16: kith.v1.LeaveNameResponse
+	(*BarNameRequest)(nil),           // 17: kith.v1.BarNameRequest
+	(*BarNameResponse)(nil),          // 18: kith.v1.BarNameResponse
+	(*LookAtLoginRequest)(nil),       // 19: kith.v1.LookAtLoginRequest
+	(*LookAtLoginResponse)(nil),      // 20: kith.v1.LookAtLoginResponse
+	(*CreateAccountRequest)(nil),     // 21: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),    // 22: kith.v1.CreateAccountResponse
+	(*EnterRequest)(nil),             // 23: kith.v1.EnterRequest
+	(*Region)(nil),                   // 24: kith.v1.Region
+	(*EnterResponse)(nil),            // 25: kith.v1.EnterResponse
+	(*RotateRequest)(nil),            // 26: kith.v1.RotateRequest
+	(*RotateResponse)(nil),           // 27: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),      // 28: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),     // 29: kith.v1.ConfirmLoginResponse
+	(*KeepCredentialRequest)(nil),    // 30: kith.v1.KeepCredentialRequest
+	(*KeepCredentialResponse)(nil),   // 31: kith.v1.KeepCredentialResponse
+	(*LoseCredentialRequest)(nil),    // 32: kith.v1.LoseCredentialRequest
+	(*LoseCredentialResponse)(nil),   // 33: kith.v1.LoseCredentialResponse
+	(*MayRenameRequest)(nil),         // 34: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),        // 35: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),    // 36: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),   // 37: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),          // 38: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),         // 39: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),          // 40: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),         // 41: kith.v1.EndResetResponse
+	(*TakeNewNumberRequest)(nil),     // 42: kith.v1.TakeNewNumberRequest
+	(*TakeNewNumberResponse)(nil),    // 43: kith.v1.TakeNewNumberResponse
+	(*EndTakeBackRequest)(nil),       // 44: kith.v1.EndTakeBackRequest
+	(*EndTakeBackResponse)(nil),      // 45: kith.v1.EndTakeBackResponse
+	(*ObjectToTakeBackRequest)(nil),  // 46: kith.v1.ObjectToTakeBackRequest
+	(*ObjectToTakeBackResponse)(nil), // 47: kith.v1.ObjectToTakeBackResponse
+	(*Attempts)(nil),                 // 48: kith.v1.Attempts
+	(*CredentialHolder)(nil),         // 49: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),             // 50: kith.v1.FormerHolder
+	(*BarredName)(nil),               // 51: kith.v1.BarredName
+	(*KnownDevice)(nil),              // 52: kith.v1.KnownDevice
+	(*TakeBack)(nil),                 // 53: kith.v1.TakeBack
+	(*UsedProof)(nil),                // 54: kith.v1.UsedProof
+	(*FormerName)(nil),               // 55: kith.v1.FormerName
+	(*NewNumber)(nil),                // 56: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),         // 57: kith.v1.Attempts.Attempt
+	(*Credential)(nil),               // 58: kith.v1.Credential
+	(Credential_Way)(0),              // 59: kith.v1.Credential.Way
+	(*SecondFactor)(nil),             // 60: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),            // 61: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	54, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	58, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	55, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	54, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	51, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
-	54, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	59, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	58, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	55, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
+	58, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 7: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 8: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
 	24, // 9: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	56, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	60, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 12: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	53, // 14: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	57, // 15: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	24, // 16: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	57, // 17: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	54, // 18: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
-	54, // 19: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
-	3,  // 20: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 21: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 22: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 23: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 24: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
-	13, // 25: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 26: kith.v1.Logins.Leave:input_type -> kith.v1.LeaveNameRequest
-	17, // 27: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	19, // 28: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
-	21, // 29: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	23, // 30: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
-	26, // 31: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	28, // 32: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	30, // 33: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	32, // 34: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
-	34, // 35: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	36, // 36: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	38, // 37: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	40, // 38: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	42, // 39: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
-	4,  // 40: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 41: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 42: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 43: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 44: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 45: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 46: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
-	18, // 47: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	20, // 48: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	22, // 49: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	25, // 50: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	27, // 51: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	29, // 52: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	31, // 53: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	33, // 54: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	35, // 55: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	37, // 56: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	39, // 57: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	41, // 58: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	43, // 59: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
-	40, // [40:60] is the sub-list for method output_type
-	20, // [20:40] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	1,  // 14: kith.v1.ObjectToTakeBackRequest.proved:type_name -> kith.v1.Proved
+	57, // 15: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	61, // 16: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	24, // 17: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	61, // 18: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	58, // 19: kith.v1.TakeBack.credential:type_name -> kith.v1.Credential
+	58, // 20: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	58, // 21: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	3,  // 22: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 23: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 24: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 25: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 26: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	13, // 27: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 28: kith.v1.Logins.Leave:input_type -> kith.v1.LeaveNameRequest
+	17, // 29: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	19, // 30: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	21, // 31: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	23, // 32: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	26, // 33: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	28, // 34: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	30, // 35: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
+	32, // 36: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	34, // 37: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	36, // 38: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	38, // 39: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	40, // 40: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	42, // 41: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
+	44, // 42: kith.v1.Logins.EndTakeBack:input_type -> kith.v1.EndTakeBackRequest
+	46, // 43: kith.v1.Logins.ObjectToTakeBack:input_type -> kith.v1.ObjectToTakeBackRequest
+	4,  // 44: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 45: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 46: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 47: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 48: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 49: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 50: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
+	18, // 51: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	20, // 52: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	22, // 53: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	25, // 54: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	27, // 55: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	29, // 56: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	31, // 57: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	33, // 58: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	35, // 59: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	37, // 60: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	39, // 61: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	41, // 62: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	43, // 63: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	45, // 64: kith.v1.Logins.EndTakeBack:output_type -> kith.v1.EndTakeBackResponse
+	47, // 65: kith.v1.Logins.ObjectToTakeBack:output_type -> kith.v1.ObjectToTakeBackResponse
+	44, // [44:66] is the sub-list for method output_type
+	22, // [22:44] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -3438,7 +3581,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   53,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

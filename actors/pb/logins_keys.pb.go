@@ -41,25 +41,6 @@ func (KnownDeviceKey) TakeFrom(b Key) (k KnownDeviceKey, rest Key) {
 	return k, b
 }
 
-// BegunWaitKey is the key of a row of BegunWait.
-type BegunWaitKey struct {
-	Device string
-}
-
-// Row says which rows have such keys.
-func (BegunWaitKey) Row() *BegunWait { return nil }
-
-// AppendTo appends the key to the bytes of a longer one.
-func (k BegunWaitKey) AppendTo(b Key) Key {
-	return b.Str(k.Device)
-}
-
-// TakeFrom splits off a leading key.
-func (BegunWaitKey) TakeFrom(b Key) (k BegunWaitKey, rest Key) {
-	k.Device, b = b.TakeStr()
-	return k, b
-}
-
 // UsedProofKey is the key of a row of UsedProof.
 type UsedProofKey struct {
 	Number uint64

@@ -104,7 +104,10 @@ const (
 	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // detail: the reason.
 	SecurityEntry_REINSTATED          SecurityEntry_What = 11
 	SecurityEntry_CREDENTIAL_REPLACED SecurityEntry_What = 12
-	SecurityEntry_CHANGE_UNDONE       SecurityEntry_What = 13 // A former address or number has come back. detail: its label.
+	SecurityEntry_CHANGE_UNDONE       SecurityEntry_What = 13 // A former anchor has come back. detail: its label.
+	SecurityEntry_TAKE_BACK_BEGUN     SecurityEntry_What = 14 // It has to wait.
+	SecurityEntry_TAKE_BACK_STOPPED   SecurityEntry_What = 15
+	SecurityEntry_TAKEN_BACK          SecurityEntry_What = 16
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
 )
 
@@ -125,6 +128,9 @@ var (
 		11: "REINSTATED",
 		12: "CREDENTIAL_REPLACED",
 		13: "CHANGE_UNDONE",
+		14: "TAKE_BACK_BEGUN",
+		15: "TAKE_BACK_STOPPED",
+		16: "TAKEN_BACK",
 		20: "AGE_CORRECTED",
 	}
 	SecurityEntry_What_value = map[string]int32{
@@ -142,6 +148,9 @@ var (
 		"REINSTATED":          11,
 		"CREDENTIAL_REPLACED": 12,
 		"CHANGE_UNDONE":       13,
+		"TAKE_BACK_BEGUN":     14,
+		"TAKE_BACK_STOPPED":   15,
+		"TAKEN_BACK":          16,
 		"AGE_CORRECTED":       20,
 	}
 )
@@ -567,7 +576,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
 	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn\x12*\n" +
-	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xda\x06\n" +
+	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x96\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -577,7 +586,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xa2\x02\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xde\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -595,7 +604,11 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\n" +
 	"REINSTATED\x10\v\x12\x17\n" +
 	"\x13CREDENTIAL_REPLACED\x10\f\x12\x11\n" +
-	"\rCHANGE_UNDONE\x10\r\x12\x11\n" +
+	"\rCHANGE_UNDONE\x10\r\x12\x13\n" +
+	"\x0fTAKE_BACK_BEGUN\x10\x0e\x12\x15\n" +
+	"\x11TAKE_BACK_STOPPED\x10\x0f\x12\x0e\n" +
+	"\n" +
+	"TAKEN_BACK\x10\x10\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +

@@ -889,15 +889,16 @@ type FinishSignInRequest struct {
 	SignUp    bool   `protobuf:"varint,4,opt,name=sign_up,json=signUp,proto3" json:"sign_up,omitempty"`
 	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
 	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// The answers to `former`. With undo the address, the number or the other service comes back to the account
-	// that it has left. Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
-	// password is still asked for if it was a week older. A deletion that waits is taken back.
-	Undo   bool `protobuf:"varint,7,opt,name=undo,proto3" json:"undo,omitempty"`
-	NoUndo bool `protobuf:"varint,8,opt,name=no_undo,json=noUndo,proto3" json:"no_undo,omitempty"` // With both, it undoes only in the account that has it now.
-	// With undo, for an app that is signed in: its user. A proof that does not lead to them is then refused.
+	// Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
+	// has left in the last week. All other devices are signed out, all other ways to sign in are removed, and a deletion
+	// that waits is taken back. A second password that is a week old is asked for, and stays. If this device has to
+	// wait, the rest waits with it: see take_back in Credentials.List.
+	TakeBack     bool `protobuf:"varint,7,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
+	IgnoreFormer bool `protobuf:"varint,8,opt,name=ignore_former,json=ignoreFormer,proto3" json:"ignore_former,omitempty"` // Leave the accounts alone that the name has left.
+	// With take_back, for an app that is signed in: its user. A proof that does not lead to them is then refused.
 	UserId string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// With undo: the added_at of one of UndoOffer.accounts. Without this and user_id, the account is the one that got
-	// the name first.
+	// With take_back: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
+	// that got the name first.
 	AddedAt       int64 `protobuf:"varint,10,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -975,16 +976,16 @@ func (x *FinishSignInRequest) GetRequestId() string {
 	return ""
 }
 
-func (x *FinishSignInRequest) GetUndo() bool {
+func (x *FinishSignInRequest) GetTakeBack() bool {
 	if x != nil {
-		return x.Undo
+		return x.TakeBack
 	}
 	return false
 }
 
-func (x *FinishSignInRequest) GetNoUndo() bool {
+func (x *FinishSignInRequest) GetIgnoreFormer() bool {
 	if x != nil {
-		return x.NoUndo
+		return x.IgnoreFormer
 	}
 	return false
 }
@@ -1084,7 +1085,7 @@ func (x *FinishSignInResponse) GetLink() string {
 	return ""
 }
 
-func (x *FinishSignInResponse) GetFormer() *UndoOffer {
+func (x *FinishSignInResponse) GetFormer() *FormerOffer {
 	if x != nil {
 		if x, ok := x.Next.(*FinishSignInResponse_Former); ok {
 			return x.Former
@@ -1124,8 +1125,8 @@ type FinishSignInResponse_Link struct {
 }
 
 type FinishSignInResponse_Former struct {
-	// What was proved has left an account in the last days. Repeat the call with undo or no_undo.
-	Former *UndoOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
+	// What was proved is the anchor of an account that it has left. Repeat the call with take_back or ignore_former.
+	Former *FormerOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
 }
 
 func (*FinishSignInResponse_Tokens) isFinishSignInResponse_Next() {}
@@ -1136,28 +1137,28 @@ func (*FinishSignInResponse_Link) isFinishSignInResponse_Next() {}
 
 func (*FinishSignInResponse_Former) isFinishSignInResponse_Next() {}
 
-type UndoOffer struct {
+type FormerOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Accounts      []*UndoOffer_Account   `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`                              // Those in which it can undo a change, by added_at. Later ones may be a thief's.
-	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. no_undo opens that instead of a new one, and undo takes it from there.
+	Accounts      []*FormerOffer_Account `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`                              // Those that it can take back, by added_at. Later ones may be a thief's.
+	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. ignore_former opens that instead of a new one, and take_back takes it from there.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UndoOffer) Reset() {
-	*x = UndoOffer{}
+func (x *FormerOffer) Reset() {
+	*x = FormerOffer{}
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UndoOffer) String() string {
+func (x *FormerOffer) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UndoOffer) ProtoMessage() {}
+func (*FormerOffer) ProtoMessage() {}
 
-func (x *UndoOffer) ProtoReflect() protoreflect.Message {
+func (x *FormerOffer) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1169,19 +1170,19 @@ func (x *UndoOffer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UndoOffer.ProtoReflect.Descriptor instead.
-func (*UndoOffer) Descriptor() ([]byte, []int) {
+// Deprecated: Use FormerOffer.ProtoReflect.Descriptor instead.
+func (*FormerOffer) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *UndoOffer) GetAccounts() []*UndoOffer_Account {
+func (x *FormerOffer) GetAccounts() []*FormerOffer_Account {
 	if x != nil {
 		return x.Accounts
 	}
 	return nil
 }
 
-func (x *UndoOffer) GetOtherAccount() bool {
+func (x *FormerOffer) GetOtherAccount() bool {
 	if x != nil {
 		return x.OtherAccount
 	}
@@ -1192,10 +1193,10 @@ type SecondFactor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ticket        string                 `protobuf:"bytes,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	Hint          string                 `protobuf:"bytes,2,opt,name=hint,proto3" json:"hint,omitempty"`
-	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`               // The label of the recovery address, if there is one.
-	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                // The account has one.
-	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // As in ResetSignInResponse.
-	Undo          bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`                      // The second password is new, and may be a thief's. The same call with undo removes it.
+	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`                  // The label of the recovery address, if there is one.
+	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                   // The account has one.
+	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`    // As in ResetSignInResponse.
+	TakeBack      bool                   `protobuf:"varint,6,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"` // The second password is new, and may be a thief's. The same call with take_back removes it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1265,9 +1266,9 @@ func (x *SecondFactor) GetResetAt() int64 {
 	return 0
 }
 
-func (x *SecondFactor) GetUndo() bool {
+func (x *SecondFactor) GetTakeBack() bool {
 	if x != nil {
-		return x.Undo
+		return x.TakeBack
 	}
 	return false
 }
@@ -1490,7 +1491,7 @@ func (x *RefreshResponse) GetTokens() *Tokens {
 	return nil
 }
 
-type UndoOffer_Account struct {
+type FormerOffer_Account struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AddedAt       int64                  `protobuf:"varint,1,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the name first came there, in Unix milliseconds.
 	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`
@@ -1498,20 +1499,20 @@ type UndoOffer_Account struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UndoOffer_Account) Reset() {
-	*x = UndoOffer_Account{}
+func (x *FormerOffer_Account) Reset() {
+	*x = FormerOffer_Account{}
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UndoOffer_Account) String() string {
+func (x *FormerOffer_Account) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UndoOffer_Account) ProtoMessage() {}
+func (*FormerOffer_Account) ProtoMessage() {}
 
-func (x *UndoOffer_Account) ProtoReflect() protoreflect.Message {
+func (x *FormerOffer_Account) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1523,19 +1524,19 @@ func (x *UndoOffer_Account) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UndoOffer_Account.ProtoReflect.Descriptor instead.
-func (*UndoOffer_Account) Descriptor() ([]byte, []int) {
+// Deprecated: Use FormerOffer_Account.ProtoReflect.Descriptor instead.
+func (*FormerOffer_Account) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{16, 0}
 }
 
-func (x *UndoOffer_Account) GetAddedAt() int64 {
+func (x *FormerOffer_Account) GetAddedAt() int64 {
 	if x != nil {
 		return x.AddedAt
 	}
 	return 0
 }
 
-func (x *UndoOffer_Account) GetLeftAt() int64 {
+func (x *FormerOffer_Account) GetLeftAt() int64 {
 	if x != nil {
 		return x.LeftAt
 	}
@@ -1605,7 +1606,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x0eUseLinkRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"/\n" +
 	"\x0fUseLinkResponse\x12\x1c\n" +
-	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xbf\x02\n" +
+	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xd4\x02\n" +
 	"\x13FinishSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12$\n" +
 	"\x05proof\x18\x02 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x16\n" +
@@ -1613,33 +1614,33 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\asign_up\x18\x04 \x01(\bR\x06signUp\x12\x16\n" +
 	"\x06cookie\x18\x05 \x01(\bR\x06cookie\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x06 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04undo\x18\a \x01(\bR\x04undo\x12\x17\n" +
-	"\ano_undo\x18\b \x01(\bR\x06noUndo\x12\x17\n" +
+	"request_id\x18\x06 \x01(\tR\trequestId\x12\x1b\n" +
+	"\ttake_back\x18\a \x01(\bR\btakeBack\x12#\n" +
+	"\rignore_former\x18\b \x01(\bR\fignoreFormer\x12\x17\n" +
 	"\auser_id\x18\t \x01(\tR\x06userId\x12\x19\n" +
 	"\badded_at\x18\n" +
-	" \x01(\x03R\aaddedAt\"\xff\x01\n" +
+	" \x01(\x03R\aaddedAt\"\x81\x02\n" +
 	"\x14FinishSignInResponse\x12)\n" +
 	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensH\x00R\x06tokens\x12<\n" +
 	"\rsecond_factor\x18\x02 \x01(\v2\x15.kith.v1.SecondFactorH\x00R\fsecondFactor\x12\x14\n" +
-	"\x04link\x18\x03 \x01(\tH\x00R\x04link\x12,\n" +
-	"\x06former\x18\x06 \x01(\v2\x12.kith.v1.UndoOfferH\x00R\x06former\x12\x18\n" +
+	"\x04link\x18\x03 \x01(\tH\x00R\x04link\x12.\n" +
+	"\x06former\x18\x06 \x01(\v2\x14.kith.v1.FormerOfferH\x00R\x06former\x12\x18\n" +
 	"\acreated\x18\x04 \x01(\bR\acreated\x12\x18\n" +
 	"\adormant\x18\x05 \x01(\bR\adormantB\x06\n" +
-	"\x04next\"\xa7\x01\n" +
-	"\tUndoOffer\x126\n" +
-	"\baccounts\x18\x01 \x03(\v2\x1a.kith.v1.UndoOffer.AccountR\baccounts\x12#\n" +
+	"\x04next\"\xab\x01\n" +
+	"\vFormerOffer\x128\n" +
+	"\baccounts\x18\x01 \x03(\v2\x1c.kith.v1.FormerOffer.AccountR\baccounts\x12#\n" +
 	"\rother_account\x18\x02 \x01(\bR\fotherAccount\x1a=\n" +
 	"\aAccount\x12\x19\n" +
 	"\badded_at\x18\x01 \x01(\x03R\aaddedAt\x12\x17\n" +
-	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\"\x9f\x01\n" +
+	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\"\xa8\x01\n" +
 	"\fSecondFactor\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\tR\x06ticket\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12\x1a\n" +
 	"\brecovery\x18\x03 \x01(\tR\brecovery\x12\x18\n" +
 	"\apasskey\x18\x04 \x01(\bR\apasskey\x12\x19\n" +
-	"\breset_at\x18\x05 \x01(\x03R\aresetAt\x12\x12\n" +
-	"\x04undo\x18\x06 \x01(\bR\x04undo\"g\n" +
+	"\breset_at\x18\x05 \x01(\x03R\aresetAt\x12\x1b\n" +
+	"\ttake_back\x18\x06 \x01(\bR\btakeBack\"g\n" +
 	"\x12ResetSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\tR\x06ticket\"Q\n" +
@@ -1703,13 +1704,13 @@ var file_actors_feature_signin_signin_proto_goTypes = []any{
 	(*UseLinkResponse)(nil),      // 13: kith.v1.UseLinkResponse
 	(*FinishSignInRequest)(nil),  // 14: kith.v1.FinishSignInRequest
 	(*FinishSignInResponse)(nil), // 15: kith.v1.FinishSignInResponse
-	(*UndoOffer)(nil),            // 16: kith.v1.UndoOffer
+	(*FormerOffer)(nil),          // 16: kith.v1.FormerOffer
 	(*SecondFactor)(nil),         // 17: kith.v1.SecondFactor
 	(*ResetSignInRequest)(nil),   // 18: kith.v1.ResetSignInRequest
 	(*ResetSignInResponse)(nil),  // 19: kith.v1.ResetSignInResponse
 	(*RefreshRequest)(nil),       // 20: kith.v1.RefreshRequest
 	(*RefreshResponse)(nil),      // 21: kith.v1.RefreshResponse
-	(*UndoOffer_Account)(nil),    // 22: kith.v1.UndoOffer.Account
+	(*FormerOffer_Account)(nil),  // 22: kith.v1.FormerOffer.Account
 }
 var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	5,  // 0: kith.v1.SignInWaysResponse.providers:type_name -> kith.v1.ProviderItem
@@ -1721,8 +1722,8 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	1,  // 6: kith.v1.FinishSignInRequest.proof:type_name -> kith.v1.Proof
 	2,  // 7: kith.v1.FinishSignInResponse.tokens:type_name -> kith.v1.Tokens
 	17, // 8: kith.v1.FinishSignInResponse.second_factor:type_name -> kith.v1.SecondFactor
-	16, // 9: kith.v1.FinishSignInResponse.former:type_name -> kith.v1.UndoOffer
-	22, // 10: kith.v1.UndoOffer.accounts:type_name -> kith.v1.UndoOffer.Account
+	16, // 9: kith.v1.FinishSignInResponse.former:type_name -> kith.v1.FormerOffer
+	22, // 10: kith.v1.FormerOffer.accounts:type_name -> kith.v1.FormerOffer.Account
 	0,  // 11: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
 	0,  // 12: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
 	2,  // 13: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens

@@ -303,8 +303,8 @@ func (m *FinishSignInRequest) CloneVT() *FinishSignInRequest {
 	r.SignUp = m.SignUp
 	r.Cookie = m.Cookie
 	r.RequestId = m.RequestId
-	r.Undo = m.Undo
-	r.NoUndo = m.NoUndo
+	r.TakeBack = m.TakeBack
+	r.IgnoreFormer = m.IgnoreFormer
 	r.UserId = m.UserId
 	r.AddedAt = m.AddedAt
 	if len(m.unknownFields) > 0 {
@@ -377,11 +377,11 @@ func (m *FinishSignInResponse_Former) CloneVT() isFinishSignInResponse_Next {
 	return r
 }
 
-func (m *UndoOffer_Account) CloneVT() *UndoOffer_Account {
+func (m *FormerOffer_Account) CloneVT() *FormerOffer_Account {
 	if m == nil {
-		return (*UndoOffer_Account)(nil)
+		return (*FormerOffer_Account)(nil)
 	}
-	r := new(UndoOffer_Account)
+	r := new(FormerOffer_Account)
 	r.AddedAt = m.AddedAt
 	r.LeftAt = m.LeftAt
 	if len(m.unknownFields) > 0 {
@@ -391,18 +391,18 @@ func (m *UndoOffer_Account) CloneVT() *UndoOffer_Account {
 	return r
 }
 
-func (m *UndoOffer_Account) CloneMessageVT() proto.Message {
+func (m *FormerOffer_Account) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *UndoOffer) CloneVT() *UndoOffer {
+func (m *FormerOffer) CloneVT() *FormerOffer {
 	if m == nil {
-		return (*UndoOffer)(nil)
+		return (*FormerOffer)(nil)
 	}
-	r := new(UndoOffer)
+	r := new(FormerOffer)
 	r.OtherAccount = m.OtherAccount
 	if rhs := m.Accounts; rhs != nil {
-		tmpContainer := make([]*UndoOffer_Account, len(rhs))
+		tmpContainer := make([]*FormerOffer_Account, len(rhs))
 		for k, v := range rhs {
 			tmpContainer[k] = v.CloneVT()
 		}
@@ -415,7 +415,7 @@ func (m *UndoOffer) CloneVT() *UndoOffer {
 	return r
 }
 
-func (m *UndoOffer) CloneMessageVT() proto.Message {
+func (m *FormerOffer) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -429,7 +429,7 @@ func (m *SecondFactor) CloneVT() *SecondFactor {
 	r.Recovery = m.Recovery
 	r.Passkey = m.Passkey
 	r.ResetAt = m.ResetAt
-	r.Undo = m.Undo
+	r.TakeBack = m.TakeBack
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1351,9 +1351,9 @@ func (m *FinishSignInRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x4a
 	}
-	if m.NoUndo {
+	if m.IgnoreFormer {
 		i--
-		if m.NoUndo {
+		if m.IgnoreFormer {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1361,9 +1361,9 @@ func (m *FinishSignInRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x40
 	}
-	if m.Undo {
+	if m.TakeBack {
 		i--
-		if m.Undo {
+		if m.TakeBack {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1573,7 +1573,7 @@ func (m *FinishSignInResponse_Former) MarshalToSizedBufferVT(dAtA []byte) (int, 
 	}
 	return len(dAtA) - i, nil
 }
-func (m *UndoOffer_Account) MarshalVT() (dAtA []byte, err error) {
+func (m *FormerOffer_Account) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1586,12 +1586,12 @@ func (m *UndoOffer_Account) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *UndoOffer_Account) MarshalToVT(dAtA []byte) (int, error) {
+func (m *FormerOffer_Account) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *UndoOffer_Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *FormerOffer_Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1616,7 +1616,7 @@ func (m *UndoOffer_Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *UndoOffer) MarshalVT() (dAtA []byte, err error) {
+func (m *FormerOffer) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1629,12 +1629,12 @@ func (m *UndoOffer) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *UndoOffer) MarshalToVT(dAtA []byte) (int, error) {
+func (m *FormerOffer) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *UndoOffer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *FormerOffer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1701,9 +1701,9 @@ func (m *SecondFactor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Undo {
+	if m.TakeBack {
 		i--
-		if m.Undo {
+		if m.TakeBack {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -2287,10 +2287,10 @@ func (m *FinishSignInRequest) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if m.Undo {
+	if m.TakeBack {
 		n += 2
 	}
-	if m.NoUndo {
+	if m.IgnoreFormer {
 		n += 2
 	}
 	l = len(m.UserId)
@@ -2375,7 +2375,7 @@ func (m *FinishSignInResponse_Former) SizeVT() (n int) {
 	}
 	return n
 }
-func (m *UndoOffer_Account) SizeVT() (n int) {
+func (m *FormerOffer_Account) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2391,7 +2391,7 @@ func (m *UndoOffer_Account) SizeVT() (n int) {
 	return n
 }
 
-func (m *UndoOffer) SizeVT() (n int) {
+func (m *FormerOffer) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2434,7 +2434,7 @@ func (m *SecondFactor) SizeVT() (n int) {
 	if m.ResetAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ResetAt))
 	}
-	if m.Undo {
+	if m.TakeBack {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -4707,7 +4707,7 @@ func (m *FinishSignInRequest) UnmarshalVT(dAtA []byte) error {
 			iNdEx = postIndex
 		case 7:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Undo", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field TakeBack", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -4724,10 +4724,10 @@ func (m *FinishSignInRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Undo = bool(v != 0)
+			m.TakeBack = bool(v != 0)
 		case 8:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field NoUndo", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field IgnoreFormer", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -4744,7 +4744,7 @@ func (m *FinishSignInRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.NoUndo = bool(v != 0)
+			m.IgnoreFormer = bool(v != 0)
 		case 9:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field UserId", wireType)
@@ -5035,7 +5035,7 @@ func (m *FinishSignInResponse) UnmarshalVT(dAtA []byte) error {
 					return err
 				}
 			} else {
-				v := &UndoOffer{}
+				v := &FormerOffer{}
 				if err := v.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 					return err
 				}
@@ -5064,7 +5064,7 @@ func (m *FinishSignInResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *UndoOffer_Account) UnmarshalVT(dAtA []byte) error {
+func (m *FormerOffer_Account) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5087,10 +5087,10 @@ func (m *UndoOffer_Account) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: UndoOffer_Account: wiretype end group for non-group")
+			return fmt.Errorf("proto: FormerOffer_Account: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: UndoOffer_Account: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: FormerOffer_Account: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -5153,7 +5153,7 @@ func (m *UndoOffer_Account) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *UndoOffer) UnmarshalVT(dAtA []byte) error {
+func (m *FormerOffer) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5176,10 +5176,10 @@ func (m *UndoOffer) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: UndoOffer: wiretype end group for non-group")
+			return fmt.Errorf("proto: FormerOffer: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: UndoOffer: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: FormerOffer: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -5211,7 +5211,7 @@ func (m *UndoOffer) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Accounts = append(m.Accounts, &UndoOffer_Account{})
+			m.Accounts = append(m.Accounts, &FormerOffer_Account{})
 			if err := m.Accounts[len(m.Accounts)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
@@ -5424,7 +5424,7 @@ func (m *SecondFactor) UnmarshalVT(dAtA []byte) error {
 			}
 		case 6:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Undo", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field TakeBack", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -5441,7 +5441,7 @@ func (m *SecondFactor) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Undo = bool(v != 0)
+			m.TakeBack = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

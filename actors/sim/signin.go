@@ -42,7 +42,8 @@ func (d *driver) signIn() {
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+d.pick(" then", " now")), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
-		&pb.EnterRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Undo: true, Replaces: d.pick(signers...)},
+		&pb.EnterRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), TakeBack: true, Replaces: d.pick(signers...)},
+		&pb.ObjectToTakeBackRequest{Proved: first},
 	}
 	if who.User != signers[0] { // That one is erased, and the gateway reserves nothing for such a person.
 		more = append(more, &pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})

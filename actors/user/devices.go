@@ -44,6 +44,43 @@ func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) 
 	return true
 }
 
+// SignOutOthers is SignOut for all devices except the caller's. It returns the ids of those that were in the list.
+func SignOutOthers(tx *entity.Tx) []string {
+	dead := SignedOut.Edit(tx)
+	ids := EndOthers(tx, dead)
+	SignedOut.Put(tx, dead)
+	Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_OUT})
+	tx.Emit(&pb.DeviceSignedOut{KeptDeviceId: tx.Caller().Device})
+	return ids
+}
+
+// EndOthers signs out all devices except the caller's, and returns the ids of those that were
+// in the list. It also makes the tokens of devices dead that are no longer in the list.
+func EndOthers(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
+	me := tx.Caller().Device
+	mine := DeadThrough(dead, me)
+	through := IssuedThrough(tx, nil)
+	for key, d := range Devices.Scan(tx, nil) {
+		if key.Device == me {
+			continue
+		}
+		Devices.Delete(tx, key)
+		through = max(through, IssuedThrough(tx, d))
+		ids = append(ids, key.Device)
+	}
+	dead.OthersThrough = max(dead.OthersThrough, through)
+	for _, d := range dead.Devices {
+		d.Through = max(d.Through, through)
+		dead.OthersThrough = max(dead.OthersThrough, d.Through)
+	}
+	// A second from a clock that was ahead does not end new tokens, so the devices then keep their own.
+	if dead.OthersThrough <= tx.Latest().Add(entity.TokenLeeway.Of(tx)).Unix() {
+		dead.Devices = nil
+	}
+	SetDeadThrough(dead, me, mine)
+	return ids
+}
+
 // IssuedThrough returns the second up to which the tokens that a device has now were issued. If it or the
 // caller has shown a token from the future, their issuer goes by the machine's clock.
 func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {

@@ -283,3 +283,18 @@ func TestAnsweredCodesKeepNobodyOutForMoreThanAnHour(t *testing.T) {
 		w.stranger(20 + i).signIn(annMail)
 	}
 }
+
+func TestKnownDevicesLeaveRoomForOthers(t *testing.T) {
+	w := newWorld(t, "code_pause", time.Duration(0))
+	begin := func(device int, known bool) error {
+		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}
+		_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Way: pb.Credential_MAIL, Known: known})
+		return err
+	}
+	for i := range 500 {
+		must(t, begin(i, true))
+	}
+	for i := range 20 {
+		must(t, begin(500+i, i%2 == 0))
+	}
+}

@@ -15,6 +15,14 @@ func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResp
 	return &pb.ConfirmIdentityResponse{}, err
 }
 
+func (v *visit) stopTakeBack(req *pb.StopTakeBackRequest) (*pb.StopTakeBackResponse, error) {
+	p, err := v.checkFor(v.Caller.User, req.Proof)
+	if err == nil {
+		_, err = call[*pb.ObjectToTakeBackResponse](v, v.Caller, &pb.ObjectToTakeBackRequest{Proved: p})
+	}
+	return &pb.StopTakeBackResponse{}, err
+}
+
 func (v *visit) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse, error) {
 	p, err := v.offered(req)
 	if err != nil {

@@ -145,6 +145,8 @@ func (d *Desk) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, er
 		return v.refresh(req)
 	case *pb.ConfirmIdentityRequest:
 		return v.confirm(req)
+	case *pb.StopTakeBackRequest:
+		return v.stopTakeBack(req)
 	case *pb.AddCredentialRequest:
 		return v.add(req)
 	case *pb.NewPasskeyRequest:

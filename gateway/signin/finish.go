@@ -56,7 +56,7 @@ func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	return account{stale: holder.UserId}, nil
 }
 
-// A wayBack is the row with which a name can undo a change of a user's account.
+// A wayBack is the row with which a name can take back an account that it has left.
 type wayBack struct {
 	user string
 	*pb.FormerName
@@ -78,14 +78,14 @@ func (v *visit) lookBack(c *pb.Credential) (at account, ways []wayBack, err erro
 		case left.KeptOut && at.user == "" && id != v.Caller.User:
 			at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
 		}
-		if i := slices.IndexFunc(left.Former, func(f *pb.FormerName) bool { return f.Credential.Name == c.Name }); i >= 0 {
-			ways = append(ways, wayBack{id, left.Former[i]})
+		if left.Former.GetCredential().GetName() == c.Name {
+			ways = append(ways, wayBack{id, left.Former})
 		}
 	}
 	return at, ways, nil
 }
 
-// chosen returns the user in whose account a request wants to undo a change; empty: there is none. Unless it
+// chosen returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
 // says which, that is the account that got the name first. So a repeat does not go on to the next one.
 func (a account) chosen(req *pb.FinishSignInRequest, c *pb.Credential, ways []wayBack) string {
 	held := pb.FindCredential(a.GetCredentials(), c.Way, c.Name)
@@ -96,12 +96,12 @@ func (a account) chosen(req *pb.FinishSignInRequest, c *pb.Credential, ways []wa
 			fits = w.user == req.UserId
 		case req.AddedAt != 0:
 			fits = since == req.AddedAt
-		case req.NoUndo:
+		case req.IgnoreFormer:
 			fits = w.user == a.user
 		default:
 			fits = held == nil || since <= held.AddedAt
 		}
-		if fits && req.Undo {
+		if fits && req.TakeBack {
 			return w.user
 		}
 	}
@@ -125,20 +125,23 @@ type entry struct {
 	user          string // empty: nobody has approved the link yet
 	first, second *pb.Proved
 	create        bool
-	offer         *pb.UndoOffer // they have to choose first
-	undo          bool
-	replaces      string // with undo: the user who loses the name
+	offer         *pb.FormerOffer // they have to choose first
+	takeBack      bool
+	replaces      string // with takeBack: the user who loses the name
 }
 
 func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
 	if err := user.ValidateDevice(v.installation.Model, v.installation.Os, v.installation.App); err != nil {
 		return nil, err // Before a name is taken.
 	}
+	if req.TakeBack && req.SignUp {
+		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set take_back or sign_up, not both")
+	}
 	in, err := v.entry(req)
 	if err != nil {
 		return nil, err
 	}
-	if req.Undo && req.UserId != "" && in.user != req.UserId {
+	if in.takeBack = in.takeBack || req.TakeBack; in.takeBack && req.UserId != "" && in.user != req.UserId {
 		return nil, errOtherAccount()
 	}
 	if in.offer != nil {
@@ -149,7 +152,7 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	}
 	from := v.Maps.find(v.From)
 	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
-		First: in.first, Second: in.second, Create: in.create, Undo: in.undo, Replaces: in.replaces,
+		First: in.first, Second: in.second, Create: in.create, TakeBack: in.takeBack, Replaces: in.replaces,
 		Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
 		Network: v.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(v.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
@@ -159,7 +162,7 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
 	if more := entered.SecondFactor; more != nil {
 		t := v.ticket(pb.Ticket_SECOND, in.first)
-		if t.UserId = in.user; in.undo {
+		if t.UserId = in.user; in.takeBack {
 			t.Notes = []string{in.replaces}
 		}
 		more.Ticket, resp.Next = v.tickets.close(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
@@ -180,7 +183,7 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 			return entry{}, err
 		}
 		second, err := v.checkFor(t.UserId, req.Proof)
-		return entry{user: t.UserId, first: t.Proves, second: second, undo: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
+		return entry{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
 	}
 	if req.Proof.GetChallenge() == "" {
 		in, err := v.byPassword(req)
@@ -198,19 +201,19 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 	back := at.chosen(req, c, ways)
 	switch in.user = at.user; {
 	case back != "":
-		return entry{user: back, first: in.first, undo: true, replaces: cmp.Or(at.user, at.stale)}, nil
-	case !req.Undo && !req.NoUndo && slices.ContainsFunc(ways, func(w wayBack) bool { return w.user != at.user }):
-		offer := &pb.UndoOffer{OtherAccount: at.user != ""}
+		return entry{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
+	case !req.TakeBack && !req.IgnoreFormer && slices.ContainsFunc(ways, func(w wayBack) bool { return w.user != at.user }):
+		offer := &pb.FormerOffer{OtherAccount: at.user != ""}
 		for _, w := range ways {
-			offer.Accounts = append(offer.Accounts, &pb.UndoOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
+			offer.Accounts = append(offer.Accounts, &pb.FormerOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
 		}
 		return entry{offer: offer}, nil
 	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
 		return in, err
-	case req.Undo && req.UserId != "" && len(ways) > 0:
+	case req.TakeBack && req.UserId != "" && len(ways) > 0:
 		return in, errOtherAccount()
-	case req.Undo:
-		return in, entity.Errorf(entity.Expired, "this cannot undo a change of any account")
+	case req.TakeBack:
+		return in, entity.Errorf(entity.Expired, "this cannot take any account back")
 	case at.barred != nil:
 		return in, at.barred
 	case !user.CreateUsers.Of(v.Policy):

@@ -19,8 +19,8 @@ import (
 var games = flag.Int("games", 60, "how many random thieves try to keep an account")
 
 // A game has a thief who makes random moves: first with the owner's phone and all its codes, then for some days
-// with what they have gained, perhaps after weeks in which the owner's oldest name works.
-// Then the owner always does the same, and the thief must never get in again.
+// with the phone and what they have gained, perhaps after weeks in which the anchor works. Then the owner takes the
+// account back, once. The thief goes on while that waits, and must never get in again.
 type game struct {
 	*world
 	*rand.Rand
@@ -63,6 +63,9 @@ func (g *game) play(seed int) {
 	for _, name := range g.owners[1:] {
 		phone.do(&pb.AddCredentialRequest{Proof: phone.proves(name)})
 	}
+	if g.IntN(3) == 0 {
+		must(g.t, phone.directly(&pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "the owner's"})}))
+	}
 	g.user, g.devices = phone.tokens.UserId, []*app{phone, phone.links()}
 	g.pass(8 * day)
 	oldest := g.look().Credentials[0]
@@ -77,8 +80,8 @@ func (g *game) play(seed int) {
 	}
 	g.provable, g.story = g.thiefs, append(g.story, "no more codes")
 	g.pass(time.Hour)
-	if !slices.ContainsFunc(g.look().Former, func(f *pb.FormerName) bool { return f.Credential.Id == oldest.Id }) && g.IntN(4) > 0 {
-		if !g.enters(g.app(), g.owners[0], &pb.FinishSignInRequest{NoUndo: true}) {
+	if g.look().Former == nil && g.IntN(4) > 0 {
+		if !g.enters(g.app(), g.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			g.t.Fatal("the oldest name neither works nor has a way back")
 		}
 		g.pass(time.Duration(7+g.IntN(10)) * day)
@@ -92,7 +95,11 @@ func (g *game) play(seed int) {
 		g.move()
 	}
 
-	ann := g.recover()
+	g.checkOwner(g.recover())
+}
+
+// checkOwner checks that the owner is alone in the account, and stays so.
+func (g *game) checkOwner(ann *app) {
 	for _, wait := range []time.Duration{time.Minute, 7 * day} {
 		g.pass(wait)
 		for _, eve := range g.devices {
@@ -101,35 +108,41 @@ func (g *game) play(seed int) {
 			}
 		}
 		for _, name := range g.thiefs {
-			if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: g.user}) {
+			if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: g.user}) {
 				g.t.Fatalf("the thief is back with %s", name)
 			}
 		}
 	}
-	if pb.FindCredential(g.look().Credentials, pb.Credential_PASSWORD, "") != nil {
-		g.t.Fatal("the thief's password is still there")
+	if all := g.look().Credentials; len(all) != 1 {
+		g.t.Fatalf("the account has %v", all)
 	}
-	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{NoUndo: true}) {
+	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
 		g.t.Fatal("the owner has lost their name")
 	}
 }
 
-// recover is what README tells people: undo with the oldest name, remove what is not theirs, sign all others out.
+// recover is what README tells people. The thief moves for as long as it waits.
 func (g *game) recover() *app {
 	ann := g.app()
-	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{Undo: true}) || ann.tokens.UserId != g.user {
+	if g.IntN(4) > 0 {
+		ann = g.stranger(1)
+	}
+	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{TakeBack: true}) {
 		g.t.Fatal("the owner does not get back in")
 	}
-	if ann.list().TrustedAt != 0 {
-		g.pass(day)
-	}
-	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.proves(g.owners[0])})
-	for _, c := range ann.list().Credentials {
-		if int(c.Id) > len(g.owners) {
-			ann.do(&pb.RemoveCredentialRequest{Id: c.Id})
+	g.story = append(g.story, "the owner takes the account back")
+	end := g.Now().Add(day)
+	for range g.IntN(8) {
+		if g.move(); g.IntN(4) == 0 {
+			eve := g.devices[g.IntN(len(g.devices))]
+			g.confirm(eve)
+			eve.try(&pb.RecognizeDeviceRequest{DeviceId: ann.claims().Device, Stranger: g.IntN(2) == 0})
+			eve.try(&pb.StopTakeBackRequest{Proof: eve.proves(g.thiefs[g.IntN(len(g.thiefs))])})
+			eve.try(&pb.DeleteAccountRequest{UserId: g.user})
 		}
+		g.pass(time.Duration(g.IntN(180)) * time.Minute)
 	}
-	ann.do(allOthers())
+	g.pass(max(0, end.Sub(g.Now())))
 	return ann
 }
 
@@ -145,11 +158,11 @@ func (g *game) move() {
 		err = eve.directly(&pb.KeepCredentialRequest{Proved: g.password(pb.Credential_PASSWORD)})
 	case n > 16:
 		own := g.thiefs[g.IntN(len(g.thiefs))]
-		what = "removes the first credential, undoes with " + name + " and adds " + own
+		what = "removes the first credential, takes back with " + name + " and adds " + own
 		g.confirm(eve)
 		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
 		try(&pb.RemoveCredentialRequest{Id: 1})
-		g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: g.user})
+		g.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: g.user})
 		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
 	case n < 6:
 		what = "adds " + name
@@ -170,11 +183,14 @@ func (g *game) move() {
 		what = "signs all others out"
 		try(allOthers())
 	case n < 13:
-		what = "undoes with " + name
-		g.enters(eve, name, &pb.FinishSignInRequest{Undo: true, UserId: []string{"", g.user}[g.IntN(2)]})
+		what = "takes back with " + name
+		g.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: []string{"", g.user}[g.IntN(2)]})
 	default:
-		what, eve = "signs a new device in with "+name, g.app()
-		if g.enters(eve, name, &pb.FinishSignInRequest{NoUndo: true}); eve.tokens.GetUserId() == g.user {
+		if what, eve = "signs a new device in with "+name, g.app(); n == 13 && g.IntN(2) == 0 {
+			what, eve = "takes the account back from afar with "+name, g.stranger(2+g.IntN(9))
+			g.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true})
+		}
+		if g.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}); eve.tokens.GetUserId() == g.user {
 			g.devices = append(g.devices, eve)
 		} else if eve.tokens != nil && n > 13 {
 			what += ", and passes it through that decoy"
@@ -188,7 +204,7 @@ func (g *game) move() {
 // strikes uses each name of the thief to remove the owner's oldest.
 func (g *game) strikes(oldest *pb.Credential) {
 	for _, name := range g.thiefs {
-		if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{NoUndo: true}) {
+		if eve := g.app(); g.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			_, err := eve.try(&pb.RemoveCredentialRequest{Id: oldest.Id})
 			g.devices, g.story = append(g.devices, eve), append(g.story, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
 		}

@@ -386,3 +386,12 @@ func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
+	w, ann := settled(t, annMail)
+	first, second := w.stranger(1).signIn(annMail), w.stranger(2).signIn(annMail)
+	ann.disowns(first)
+	second.isOut()
+	w.pass(25 * time.Hour)
+	second.signIn(annMail).refused(allOthers(), entity.Denied)
+}

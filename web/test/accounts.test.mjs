@@ -196,7 +196,7 @@ withAccounts('an account warns of a new second password, which its address undoe
   await lent.goes('#/settings/security');
   await lent.press('Add Second password');
   await lent.enters({ 'New password': 'correct horse' });
-  await lent.looksAt('Can undo it until');
+  await lent.looksAt('Needs no second password until');
   await until(true, async () => { await lent.page.reload(); return lent.page.getByText('A second password was set').waitFor({ timeout: 2000 }).then(() => true, () => false); });
   await lent.looksAt('A second password was set');
 
@@ -204,10 +204,10 @@ withAccounts('an account warns of a new second password, which its address undoe
   await ann.looksAt('I did not set one');
   await ann.press('I did not set one');
   await ann.looksAt('only some days old');
-  await ann.press('Undo the change');
+  await ann.press('Take the account back');
   await ann.isAnn();
   await ann.goes('#/settings/security');
-  await ann.sees('Change undone');
+  await ann.sees('Account taken back');
   await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
 });
 
@@ -245,7 +245,7 @@ withAccounts('another service undoes its removal, and lets its owner choose betw
   };
   const removes = async () => {
     await ann.press('Remove Another service');
-    await ann.looksAt('could take your account');
+    await ann.looksAt('can take your account back');
     await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await ann.sees('Former, until');
   };
@@ -261,15 +261,16 @@ withAccounts('another service undoes its removal, and lets its owner choose betw
   await ann.namesHerself();
   await addsMail('second@example.org');
   await removes();
-  await ann.press('Undo Harbour ID');
-  await ann.sees('The change is undone');
+  await ann.press('Take back');
+  await ann.press('Continue');
+  await ann.sees('The account is yours alone');
   await ann.press('OK');
   await addsMail('second@example.org');
   await removes();
   await ann.signsOut();
   await ann.press('Continue with Harbour ID');
   await ann.looksAt('It was in several accounts');
-  await ann.page.getByRole('button', { name: /^Undo where it was added/ }).first().click();
+  await ann.page.getByRole('button', { name: /^Take back where it was added/ }).first().click();
   await ann.isAnn();
 });
 
@@ -387,9 +388,11 @@ withAccounts('a former address undoes its replacement, on a device that warns an
     await ann.looksAt('was replaced or removed in your account');
   };
   await replaces();
-  await ann.press('Undo the change');
+  await ann.press('Take the account back');
+  await ann.looksAt('This one stays: a…@example.org');
+  await ann.press('Continue');
   await ann.byCode('Mail address');
-  await ann.looksAt('The change is undone');
+  await ann.looksAt('The account is yours alone');
   await ann.press('OK');
   await eve.sees('This device was signed out');
 
@@ -402,10 +405,50 @@ withAccounts('a former address undoes its replacement, on a device that warns an
   await ann.sees('This device was signed out');
   await ann.done();
   await ann.byCode();
-  await ann.looksAt('Undo the change?');
-  await ann.press('Undo the change');
+  await ann.looksAt('If that was not you, take the account back.');
+  await ann.press('Take the account back');
   await ann.isAnn();
   await eve.sees('This device was signed out');
+});
+
+/** takesBack asks for a take-back on the first screen. Wrong codes make the sign-in unusual, so it waits. */
+async function takesBack(device) {
+  await device.press('Somebody else is in my account');
+  await device.looksAt('Use the oldest address');
+  await device.enters({ 'Mail or username': address });
+  const code = await device.mail.code(address);
+  for (let i = 0; i < 3; i++) {
+    await Promise.all([device.page.waitForResponse('**/SignIn.Finish'), device.enters({ 'Six digits': `${(Number(code[0]) + 1 + i) % 10}${code.slice(1)}` })]);
+    await device.page.locator('form[aria-busy=false]').waitFor();
+  }
+  await device.enters({ 'Six digits': code });
+}
+
+withAccounts('whoever has got one code and takes an account back is stopped by its owner', [], async ({ device }) => {
+  const [ann, eve] = [await device(phone), await device()];
+  await ann.byCode();
+  await ann.namesHerself();
+  await ann.goes('#/settings/security');
+  await ann.looksAt('can take the account back from anybody');
+  await takesBack(eve);
+  await eve.looksAt('You are taking the account back');
+  await ann.looksAt('Somebody is taking your account back');
+  await ann.press('No, stop them');
+  await ann.byCode('Mail address');
+  await ann.looksAt('They are stopped');
+  await eve.sees('This device was signed out');
+});
+
+withAccounts('a take-back that has waited signs out the phone that a thief has kept', ['policy.unusual_sign_in_delay=5s'], async ({ device }) => {
+  const [stolen, ann] = [await device(phone), await device()];
+  await stolen.byCode();
+  await stolen.namesHerself();
+  await takesBack(ann);
+  await stolen.sees('This device was signed out');
+  await ann.page.reload();
+  await ann.goes('#/settings/security');
+  await ann.sees('Began to take the account back');
+  await ann.sees('Account taken back');
 });
 
 withAccounts('when strangers have used up the codes of a number, a long one works', [...calls, 'policy.codes_per_day=1'], async ({ sms, device }) => {

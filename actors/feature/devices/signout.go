@@ -33,10 +33,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	resp := &pb.SignOutDeviceResponse{}
 	switch id := req.GetDeviceId(); {
 	case req.GetAllOthers():
-		resp.DeviceIds = endOthers(tx, dead)
-		user.SignedOut.Put(tx, dead)
-		user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_OUT})
-		tx.Emit(&pb.DeviceSignedOut{KeptDeviceId: me})
+		resp.DeviceIds = user.SignOutOthers(tx)
 	case id == "":
 		return nil, entity.Errorf(entity.Invalid, "name the device: set device_id to an id from Devices.List, or set all_others")
 	case !user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id}, pb.SecurityEntry_SIGNED_OUT):
@@ -47,39 +44,12 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	return resp, nil
 }
 
-// endOthers signs out all devices except the caller's, and returns the ids of those that were
-// in the list. It also makes the tokens of devices dead that are no longer in the list.
-func endOthers(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
-	me := tx.Caller().Device
-	mine := user.DeadThrough(dead, me)
-	through := user.IssuedThrough(tx, nil)
-	for key, d := range user.Devices.Scan(tx, nil) {
-		if key.Device == me {
-			continue
-		}
-		user.Devices.Delete(tx, key)
-		through = max(through, user.IssuedThrough(tx, d))
-		ids = append(ids, key.Device)
-	}
-	dead.OthersThrough = max(dead.OthersThrough, through)
-	for _, d := range dead.Devices {
-		d.Through = max(d.Through, through)
-		dead.OthersThrough = max(dead.OthersThrough, d.Through)
-	}
-	// A second from a clock that was ahead does not end new tokens, so the devices then keep their own.
-	if dead.OthersThrough <= tx.Latest().Add(entity.TokenLeeway.Of(tx)).Unix() {
-		dead.Devices = nil
-	}
-	user.SetDeadThrough(dead, me, mine)
-	return ids
-}
-
 // erased makes all tokens dead that the user has. The gateway receives the event, and closes the
 // connections of all devices.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	dead := user.SignedOut.Edit(tx)
 	mine, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
-	endOthers(tx, dead)
+	user.EndOthers(tx, dead)
 	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: max(dead.OthersThrough, mine.GetIssuedAt())})
 	return nil
 }

@@ -35,11 +35,15 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	for _, c := range listed(v) {
 		resp.Credentials = append(resp.Credentials, item(c))
 	}
-	for _, f := range waysBack(v) {
+	if c := anchor(v); c != nil {
+		resp.Anchor = item(c)
+	}
+	if f := wayBack(v); f != nil {
 		warn := f.LeftBy != v.Caller().Device || !within(v, f.LeftAt, remindAfter.Of(v))
-		resp.Former = append(resp.Former, &pb.FormerItem{
-			Way: f.Credential.Way, Label: f.Credential.Label, LeftAt: f.LeftAt, Until: f.Until, Warn: warn, SecondPassword: current(v, f),
-		})
+		resp.Former = &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn, SecondPassword: current(v, f)}
+	}
+	if row, ok := takeBacks.Get(v); ok {
+		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
 	for key, d := range known.Scan(v, nil) {
 		if key == thisDevice(v) && user.Waits(v, d) {
@@ -64,7 +68,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || onlyWayLost(tx, req)) {
 		allowed = requireTrusted
 	}
-	if err := allowed(tx); err != nil || owns(tx, req.Proved) {
+	if err := cmp.Or(allowed(tx), requireNoTakeBack(tx)); err != nil || owns(tx, req.Proved) {
 		return resp, err
 	}
 	later, err := numberWaits(tx, req)
@@ -78,9 +82,9 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		add(tx, c, req.Replaces)
 	default:
 		if len(listed(tx)) == 0 {
-			setConfirmed(tx, req.Proved) // They can go on to add more.
+			setConfirmed(tx) // They can go on to add more.
 		}
-		keepWaysBack(tx, c.Way)
+		beforeAdding(tx, c.Way)
 		replace(tx, c, req.Replaces)
 		overrule(tx)
 		noteNumber(tx, req.Proved)
@@ -128,8 +132,7 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
 	if back := returning(tx, c); back != nil {
-		c = back.Credential.CloneVT()
-		outrank(tx, c, back.LeftAt-undoFor.Of(tx).Milliseconds()) // This undoes nothing, so settled names keep theirs.
+		c = back
 	} else {
 		own.LastId++
 		c = c.CloneVT()

@@ -32,7 +32,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
-		Former: waysBack(v), KeptOut: barFor(v) != nil,
+		Former: wayBack(v), KeptOut: barFor(v) != nil,
 	}, nil
 }
 
@@ -62,7 +62,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 		return nil, err
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
-	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 {
+	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 && (login.TookBack || !req.TakeBack) {
 		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
 	}
 	if req.Create {
@@ -72,8 +72,10 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	}
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
 	var former *pb.FormerName
-	if req.Undo {
-		former = wayBack(tx, req.First)
+	with := anchor(tx)
+	anchored := same(with, req.First.Credential)
+	if req.TakeBack && anchored {
+		former = wayBack(tx)
 	}
 	if !owns(tx, req.First) && former == nil || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
@@ -84,12 +86,17 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if err := cmp.Or(spend(tx, req.First), second(tx, req.Second)); err != nil {
 		return nil, err
 	}
+	if req.TakeBack && !anchored {
+		return nil, errNoAnchor(with)
+	}
 	if former != nil {
 		undo(tx, former, req.Replaces)
 	}
-	meet(tx, req)
+	if meet(tx, req); req.TakeBack {
+		beginTakeBack(tx, with)
+	}
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
-	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created}, req.City), Created: created}, nil
+	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, TookBack: req.TakeBack}, req.City), Created: created}, nil
 }
 
 // missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
@@ -111,7 +118,7 @@ func missing(tx *entity.Tx, req *pb.EnterRequest, former *pb.FormerName) *pb.Ent
 	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
 		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
 		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
-		Undo: former == nil && wayBack(tx, req.First) != nil,
+		TakeBack: former == nil && same(wayBack(tx).GetCredential(), req.First.Credential),
 	}}
 }
 

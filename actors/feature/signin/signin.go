@@ -3,10 +3,10 @@
 //
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
 // to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
-// device may do afterwards and waits.go from when, credentials.go changes the ways to sign in, and numbers.go
-// the phone number. reset.go is the way back without the second password. reminders.go asks about each new
-// device a second time, strangers.go takes from a thief what they have gained, and former.go lets a name
-// that they have replaced, or put behind a second password, undo that.
+// device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
+// reset.go is the way in without the second password. reminders.go asks about each new device a second
+// time, and strangers.go removes one that was not the owner's. If a thief has got further, anchor.go says
+// who wins, and takeback.go gives them the account.
 package signin
 
 import (
@@ -60,6 +60,8 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(stopNewNumber),
 	entity.Command(takeNewNumber),
 	entity.After(askerLeft),
+	entity.Command(endTakeBack),
+	entity.Command(stopTakeBack),
 
 	entity.Query(log),
 }}
@@ -72,6 +74,8 @@ func within(v entity.Viewer, at int64, span time.Duration) bool {
 	ago := v.Now().Sub(time.UnixMilli(at))
 	return ago >= 0 && ago < span
 }
+
+func moment(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }
 
 // log never ends a page between entries of the same time, so the time is its cursor.
 func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, error) {

@@ -11,7 +11,6 @@ import (
 // endConfirmations makes all other devices prove again who uses them: their last proof may be the reason
 // for a change of credentials.
 func endConfirmations(tx *entity.Tx) {
-	forgetWaits(tx, callersRank(tx))
 	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
 		device := known.Edit(tx, key)
 		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.
@@ -27,14 +26,8 @@ func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
 // disown ends the device of a stranger, and later ones that the owner has not accepted. Following
 // ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
 func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
-	reject := func(keys ...pb.KnownDeviceKey) {
-		for _, key := range keys {
-			objectToWait(tx, pb.BegunWaitKey(key))
-		}
-		expel(tx, keys...)
-	}
-	reject(stranger)
-	reject(others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
+	expel(tx, stranger)
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
 	mine, _ := known.Get(tx, thisDevice(tx))
 	for _, c := range slices.Backward(listed(tx)) {
 		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
@@ -49,7 +42,7 @@ func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 // phone can call the owner a stranger, and must not be left with less to prove.
 func dispensable(tx *entity.Tx, c *pb.Credential) bool {
 	named := user.Profiles.Edit(tx).Username != ""
-	return c.Way != pb.Credential_SECOND_PASSWORD &&
+	return c.Way != pb.Credential_SECOND_PASSWORD && !takeBacks.Has(tx) &&
 		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
 }
 

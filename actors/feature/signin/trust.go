@@ -2,7 +2,6 @@ package signin
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -50,7 +49,6 @@ func familiar(v entity.Viewer) bool {
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
 func distrust(tx *entity.Tx) {
-	waits.Delete(tx, pb.BegunWaitKey(thisDevice(tx)))
 	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
 		known.Delete(tx, thisDevice(tx))
 	} else {
@@ -80,10 +78,10 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case req.Second != nil || way == pb.Credential_PASSKEY:
 		device.TrustedAt = 0
 	case len(entry.Doubts) > 1:
-		device.TrustedAt = beginWait(tx, rankOf(tx, req.First))
+		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
 	}
 	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
-		device.ConfirmedAt, device.ConfirmedWith = tx.Now().UnixMilli(), rankOf(tx, req.First)
+		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
 	if user.Waits(tx, device) {
@@ -125,17 +123,24 @@ func forgetFormer(tx *entity.Tx) {
 	}
 }
 
-// requireTrusted returns an error if the caller's device has to wait after an unusual sign-in, or was
-// signed out while its request was on the way.
-func requireTrusted(v entity.Viewer) error {
+// requireSignedIn returns an error if the caller's device was signed out while its request was on the way.
+func requireSignedIn(v entity.Viewer) error {
 	if err := user.RequireSelf(v); err != nil || v.Caller().Key() != "" {
 		return err
 	}
 	if user.Credentials.Has(v) && !user.Devices.Has(v, pb.DeviceKey(thisDevice(v))) {
 		return user.NotSignedIn()
 	}
+	return nil
+}
+
+// requireTrusted also returns an error if the caller's device has to wait after an unusual sign-in.
+func requireTrusted(v entity.Viewer) error {
+	if err := requireSignedIn(v); err != nil || v.Caller().Key() != "" {
+		return err
+	}
 	if device, _ := known.Get(v, thisDevice(v)); user.Waits(v, device) {
-		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", time.UnixMilli(device.TrustedAt).UTC().Format("2006-01-02 15:04 UTC"))
+		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", moment(device.TrustedAt))
 	}
 	return nil
 }
@@ -147,7 +152,7 @@ func confirmed(v entity.Viewer) bool {
 }
 
 func requireConfirmed(v entity.Viewer) error {
-	if err := requireTrusted(v); err != nil || confirmed(v) {
+	if err := cmp.Or(requireTrusted(v), requireNoTakeBack(v)); err != nil || confirmed(v) {
 		return err
 	}
 	return entity.Errorf(entity.Denied, "confirm first that it is you (Credentials.Confirm)")
@@ -158,8 +163,6 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Way == pb.Credential_PHONE
 	switch {
 	case err != nil:
-	case twoSteps && !onlyNumber && confirmed(tx) && req.Proved.Credential.Way.Leads() && owns(tx, req.Proved):
-		return &pb.ConfirmLoginResponse{}, addRank(tx, req.Proved)
 	case twoSteps && !onlyNumber:
 		err = second(tx, req.Proved)
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
@@ -171,50 +174,16 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 		return nil, err
 	}
 	if noteNumber(tx, req.Proved); !onlyNumber {
-		setConfirmed(tx, req.Proved)
+		setConfirmed(tx)
 	}
 	return &pb.ConfirmLoginResponse{}, nil
 }
 
-func setConfirmed(tx *entity.Tx, p *pb.Proved) {
+func setConfirmed(tx *entity.Tx) {
 	if device := known.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
-		device.ConfirmedAt, device.ConfirmedWith = tx.Now().UnixMilli(), rankOf(tx, p)
+		device.ConfirmedAt = tx.Now().UnixMilli()
 		remember(tx, device)
 	}
-	forgetWaits(tx, callersRank(tx))
-}
-
-// addRank gives the rank of a name to a confirmation with a second factor, which lasts no longer for that.
-func addRank(tx *entity.Tx, p *pb.Proved) error {
-	if err := spend(tx, p); err != nil {
-		return err
-	}
-	if device, ok := known.Get(tx, thisDevice(tx)); ok {
-		device = device.CloneVT()
-		device.ConfirmedWith = min(callersRank(tx), rankOf(tx, p))
-		remember(tx, device)
-	}
-	forgetWaits(tx, callersRank(tx))
-	return nil
-}
-
-// noRank is behind all credentials.
-const noRank = math.MaxUint32
-
-// rankOf returns the id of the credential of a proof. The lower one is the older one.
-func rankOf(v entity.Viewer, p *pb.Proved) uint32 {
-	return cmp.Or(pb.FindCredential(listed(v), p.Credential.Way, p.Credential.Name).GetId(), noRank)
-}
-
-// callersRank returns the rank of what the caller has lately proved. A server key is before all credentials.
-func callersRank(v entity.Viewer) uint32 {
-	switch device, _ := known.Get(v, thisDevice(v)); {
-	case v.Caller().Key() != "":
-		return 0
-	case confirmed(v):
-		return cmp.Or(device.GetConfirmedWith(), noRank)
-	}
-	return noRank
 }
 
 // judges reports whether the caller is asked about the unusual sign-in of a device. Only older ones
@@ -282,11 +251,6 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	drop(tx, user.Credential(tx, pb.Credential_OTHER_DEVICE))
 	if out.Replaced || requireTrusted(tx) != nil {
 		return nil
-	}
-	rank := callersRank(tx)
-	forgetWaits(tx, rank)
-	if out.DeviceId == "" {
-		endFight(tx, rank)
 	}
 	for key := range known.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {

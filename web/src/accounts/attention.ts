@@ -1,6 +1,6 @@
 // What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
-// unusual sign-in, a reset of their second password, a new number that waits, an address that was replaced,
-// a new second password.
+// unusual sign-in, a reset of their second password, a new number that waits, an anchor that was replaced,
+// a new second password, somebody who takes the account back.
 
 import { installation, knock, renews, shelf } from '../api/door.ts';
 import { call } from '../api/link.ts';
@@ -8,30 +8,35 @@ import type { CredentialItem, FormerItem, UnusualSignIn } from '../api/types.gen
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
-import { add, confirmed, failed, stopNewNumber, undo, undoWith } from './changes.ts';
+import { add, confirmed, stopNewNumber } from './changes.ts';
 import { linkIn, newcomer } from './own.ts';
 import { fromProvider } from './proofs.ts';
-import { inSheet } from './step.tsx';
+import { failed, inSheet } from './step.tsx';
+import { stopWith, takeBack, takeBackWith, waitsForTakeBack } from './takeback.ts';
 import { say } from './words.ts';
 
 /** said has the warnings of this visit. One that was closed without an answer comes again at the next. */
 const said = new Set<unknown>();
 const news = (about: unknown) => about && !said.has(about) && said.add(about);
 
-/** accepted is where this device keeps the times of changes that were the person's own. No other device can answer for it. */
+/** accepted is where this device keeps the time of a change that was the person's own. No other device can answer for it. */
 const accepted = 'kith-own-changes';
 
 export function attend() {
   const [returned, link] = [fromProvider(), linkIn(location.hash)];
-  if (returned?.method === 'SignIn.Finish') undoWith({ proof: returned.proof }).catch(failed);
+  if (returned?.method === 'SignIn.Finish') takeBackWith({ proof: returned.proof }).catch(failed);
+  else if (returned?.method === 'Credentials.StopTakeBack') stopWith(returned.proof).catch(failed);
   else if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
-  else void call('Credentials.List', {}).then(({ unusual = [], former = [], reset_at, new_number }) => { // What the device has kept may be settled.
+  else void call('Credentials.List', {}).then(({ unusual = [], former, anchor, take_back, reset_at, new_number }) => { // What the device has kept may be settled.
+    if (take_back) { // To answer any other warning would not stop it.
+      if (news(`${take_back.at} ${take_back.here}`)) waitsForTakeBack(take_back, anchor!);
+      return;
+    }
     const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
-    const gone = !stranger && former.find((f) => f.warn && !shelf[accepted]?.includes(`${f.left_at}`) && news(f.left_at));
     if (stranger) warn(stranger);
-    else if (gone) warnOfFormer(gone, former);
+    else if (former?.warn && shelf[accepted] !== `${former.left_at}` && news(former.left_at)) warnOfFormer(former, anchor!);
     else if (news(reset_at)) warnOfReset(reset_at!);
     else if (news(new_number?.added_at)) warnOfNumber(new_number!);
   }, () => {});
@@ -70,14 +75,14 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   });
 }
 
-function warnOfFormer(gone: FormerItem, all: FormerItem[]) {
+function warnOfFormer({ second_password, left_at, until }: FormerItem, anchor: CredentialItem) {
   const accept = () => {
-    shelf[accepted] = all.map((f) => `${f.left_at}`).filter((at) => at === `${gone.left_at}` || shelf[accepted]?.includes(at)).join();
+    shelf[accepted] = `${left_at}`;
     closeSheet();
   };
   inSheet({
-    title: say.wasItYou, says: (gone.second_password ? say.lockWarning : say.formerWarning)(gone.label!, moment(gone.left_at!), moment(gone.until!)),
-    main: [say.undoChange, () => undo(gone), 'bad'], others: [[say.itWasMe, accept]],
+    title: say.wasItYou, says: (second_password ? say.lockWarning : say.formerWarning)(anchor.label!, moment(left_at!), moment(until!)),
+    main: [say.takeBack, () => takeBack(anchor), 'bad'], others: [[say.itWasMe, accept]],
   });
 }
 

@@ -1,25 +1,24 @@
 // Adding and removing ways to sign in. Each change may first ask the person to confirm who they are.
 
-import { installation, knock, take } from '../api/door.ts';
-import { Refused } from '../api/link.ts';
-import type { AddCredentialRequest, CredentialItem, FinishSignInRequest, FormerItem, Proof } from '../api/types.gen.ts';
+import { installation, knock } from '../api/door.ts';
+import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
 import { own } from './own.ts';
 import { askWays, byCode, byKnownAddress, byPasskey, hasPasskeys, newPasskey, only, providers, toProvider, ways } from './proofs.ts';
-import { inSheet, why, type Button } from './step.tsx';
+import { failed, inSheet, type Button } from './step.tsx';
+import { takeBack, waitsForTakeBack } from './takeback.ts';
 import { say } from './words.ts';
 
 export type Way = keyof typeof say.ways;
 
-export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
-
 export const add = (request: AddCredentialRequest) => knock('Credentials.Add', { ...request, installation: installation() }).then(closeSheet);
 
 /** confirmed does something as soon as this device may. */
-export const confirmed = (then: () => unknown) => void Promise.all([knock('Credentials.List', {}), ways.value ?? askWays()]).then(([{ confirmed: may, trusted_at, credentials = [] }]) => {
-  if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet]] });
+export const confirmed = (then: () => unknown) => void Promise.all([knock('Credentials.List', {}), ways.value ?? askWays()]).then(([{ confirmed: may, trusted_at, credentials = [], anchor, take_back }]) => {
+  if (take_back) return waitsForTakeBack(take_back, anchor!);
+  if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet], anchor && [say.stolen, () => takeBack(anchor), 'plain']] });
   return may ? then() : confirm(credentials, then);
 }).catch(failed);
 
@@ -43,8 +42,8 @@ function confirm(all: CredentialItem[], then: () => unknown) {
   });
 }
 
-const leavesWayBack = (way: Way) => ['MAIL', 'PHONE', 'PROVIDER'].includes(way) && own.value.credentials?.some((c) => c.way === way);
-const addressSays = (way: Way) => (leavesWayBack(way) ? `${say.addressSays}\n\n${say.wayBackSays}` : say.addressSays);
+const leavesWayBack = (c?: CredentialItem) => c && c.way !== 'PASSWORD' && c.id === own.value.anchor?.id;
+const addressSays = (way: Way) => (leavesWayBack(own.value.credentials?.find((c) => c.way === way)) ? `${say.addressSays}\n\n${say.wayBackSays}` : say.addressSays);
 
 /** set asks for a new credential of a kind. */
 export async function set(way: Way) {
@@ -85,23 +84,6 @@ export const changeNumber = () => void knock('Credentials.List', {}).then(({ cre
 
 export const stopNewNumber = () => knock('Credentials.StopNewNumber', {}).then(closeSheet);
 
-/** undo brings a former address, number or other service back, or removes a new second password. It signs this device in anew. */
-export async function undo({ way, label }: FormerItem) {
-  if (way !== 'PROVIDER') return byKnownAddress(inSheet, label!, (proof) => undoWith({ proof }));
-  return askWays().then(() => toProvider(providers().find((p) => p.title === label)?.provider, 'SignIn.Finish')).catch(failed);
-}
-
-export async function undoWith(request: FinishSignInRequest): Promise<void> {
-  const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, undo: true, user_id: me.value, installation: installation(), cookie: true })
-    .catch((no: Refused) => { throw no.code === 'conflict' ? new Refused(no.code, say.otherAccount) : no; });
-  if (second_factor) {
-    return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => undoWith({ ticket: second_factor.ticket, proof: { answer } })] });
-  }
-  if (!tokens) throw new Refused('invalid', say.dormantSays);
-  take(tokens);
-  return inSheet({ title: say.undone, says: say.undoneSays, others: [[t.understood, closeSheet]] });
-}
-
 /** offerSignOut follows a new password, which people often set because somebody else knows the old one. */
 async function offerSignOut() {
   const { devices = [] } = await knock('Devices.List', {});
@@ -113,6 +95,6 @@ async function offerSignOut() {
 }
 
 export const remove = ({ id, way, label }: CredentialItem) => inSheet({
-  title: say.removeIt, says: [say.ways[way as Way], label].filter(Boolean).join(': ') + (leavesWayBack(way as Way) ? `\n\n${say.wayBackSays}` : ''),
+  title: say.removeIt, says: [say.ways[way as Way], label].filter(Boolean).join(': ') + (leavesWayBack({ id, way }) ? `\n\n${say.wayBackSays}` : ''),
   main: [say.remove, () => knock('Credentials.Remove', { id }).then(closeSheet), 'bad'], others: [[t.cancel, closeSheet]],
 });

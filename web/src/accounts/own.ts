@@ -20,5 +20,5 @@ export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exe
 
 effect(() => {
   const asked = route.value && (location.hash.startsWith(newcomer) || linkIn(location.hash) || location.search.includes('state='));
-  if ((own.value.unusual || own.value.reset_at || own.value.new_number || own.value.former || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
+  if ((own.value.unusual || own.value.reset_at || own.value.new_number || own.value.former || own.value.take_back || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
 });

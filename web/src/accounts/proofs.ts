@@ -62,8 +62,8 @@ export async function newPasskey(name: string): Promise<Proof> {
 }
 
 const away = 'kith-provider';
-/** On a device that is signed in, SignIn.Finish undoes a change. */
-type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm';
+/** On a device that is signed in, SignIn.Finish takes the account back. */
+export type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopTakeBack';
 
 /** toProvider leaves the page. fromProvider goes on when the person is back. */
 export async function toProvider(provider: string | undefined, method: Errand, choice?: FinishSignInRequest) {

@@ -7,26 +7,22 @@ import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows } from '../look/rows.tsx';
 import { brief, moment } from '../text/all.ts';
-import { changeNumber, confirmed, failed, remove, set, stopNewNumber, undo, type Way } from './changes.ts';
+import { changeNumber, confirmed, remove, set, stopNewNumber, type Way } from './changes.ts';
 import { own } from './own.ts';
 import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
+import { failed } from './step.tsx';
+import { nameOf, stopTakeBack, takeBack } from './takeback.ts';
 import { say } from './words.ts';
 
 export function Security() {
   useEffect(() => void askWays(), []);
-  return <>{ways.value?.url && <Credentials />}{ways.value && <Log />}</>;
+  return <>{ways.value?.url && <><Credentials /><Anchor /></>}{ways.value && <Log />}</>;
 }
 
 function Credentials() {
   const { mail, sms } = ways.value!;
   const all = (way: Way) => own.value.credentials?.filter((c) => c.way === way) ?? [];
   const one = (way: Way, offered?: boolean) => (offered || all(way)[0]) && <Row name={say.ways[way]} has={all(way)[0]} change={offered ? () => (way === 'PHONE' ? changeNumber() : confirmed(() => set(way))) : undefined} />;
-  const former = (locks: boolean) => own.value.former?.filter((f) => !f.second_password !== locks).map((f) => (
-    <li key={`${f.label} ${f.left_at}`}>
-      <Name name={f.label!} hint={(locks ? say.unlocksUntil : say.formerUntil)(moment(f.until!))} />
-      <button class="button little" disabled={!open.value} onClick={() => undo(f)}>{say.undo}<span class="sr"> {f.label}</span></button>
-    </li>
-  ));
   const next = own.value.new_number;
   return (
     <>
@@ -35,15 +31,34 @@ function Credentials() {
       <Rows>
         {one('MAIL', mail)}{one('PHONE', sms)}
         {next && <li><Name name={say.newNumber} hint={`${next.label} · ${say.from(moment(next.added_at!))}`} /><button class="button little" disabled={!open.value} onClick={() => stopNewNumber().catch(failed)}>{say.stop}<span class="sr"> {say.newNumber}</span></button></li>}
-        {former(false)}
         {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => <Row key={c.id} name={say.ways[c.way as Way]} has={c} />)}
         {hasPasskeys() && <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />}
         {providers().filter((p) => !all('PROVIDER').some((c) => c.label === p.title)).map((p) => <Row key={p.provider} name={p.title!} change={() => confirmed(() => toProvider(p.provider, 'Credentials.Add'))} />)}
       </Rows>
       <h2>{say.twoSteps}</h2>
-      <Rows>{one('SECOND_PASSWORD', true)}{all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}{former(true)}</Rows>
+      <Rows>{one('SECOND_PASSWORD', true)}{all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}</Rows>
       <p class="small soft below">{say.twoStepsSays}</p>
+    </>
+  );
+}
+
+function Anchor() {
+  const { anchor, former, take_back } = own.value;
+  if (!anchor) return null;
+  const hint = take_back ? say.takenBackAt(moment(take_back.at!)) : former && (former.second_password ? say.unlocksUntil : say.formerUntil)(moment(former.until!));
+  return (
+    <>
+      <h2>{say.anchor}</h2>
+      <Rows>
+        <li>
+          <Name name={nameOf(anchor)} hint={hint} />
+          {take_back
+            ? <button class="button little" disabled={!open.value} onClick={() => stopTakeBack(anchor).catch(failed)}>{say.stop}<span class="sr"> {say.takeBack}</span></button>
+            : <button class="button little" disabled={!open.value} onClick={() => takeBack(anchor)}>{say.takeItBack}</button>}
+        </li>
+      </Rows>
+      <p class="small soft below">{anchor.way === 'PASSWORD' ? say.passwordAnchorSays : say.anchorSays}</p>
     </>
   );
 }

@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { Refused } from '../api/link.ts';
-import { openSheet, Sheet } from '../look/sheet.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { t } from '../text/all.ts';
 import { say } from './words.ts';
 
@@ -37,6 +37,8 @@ export interface Step {
 export type Show = (step: Step) => void;
 
 export const inSheet: Show = (step) => openSheet(() => <Sheet title={step.title}><Form step={step} /></Sheet>);
+
+export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
 
 /** why says in a whole sentence what went wrong. */
 export function why(no: unknown): string {

@@ -37,31 +37,43 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
 
 function first(title: string, says: string): Step {
   const { mail, sms, password_sign_up } = ways.value!;
-  const onward = (name: string) => {
-    if ((signedIn.value = keep(name))) return undefined; // It is a sign-in link.
-    const coded = /.@/.test(name) ? mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && sms; // A username may begin with a digit.
-    return coded ? byCode(show, name, (proof) => finish({ proof }), [back()]) : password(name);
-  };
   return {
-    title, says: says || (mail || sms ? say.signInOrUp : ''), fields: [[names(), 'name']], main: [t.continue, onward],
+    title, says: says || (mail || sms ? say.signInOrUp : ''), fields: [[names(), 'name']], main: [t.continue, (name) => onward(name, {})],
     others: [
       hasPasskeys() && [say.usePasskey, async () => finish({ proof: await byPasskey() })],
-      ...providers().map((p): Button => [say.continueWith(p.title!), () => { forget(); return toProvider(p.provider, 'SignIn.Finish'); }]),
+      ...services({}),
       [say.useOtherDevice, () => show({ title: say.scan, says: say.scanSays, shows: <Code />, others: [back()] }), 'plain'],
-      (mail || sms) && [say.usePassword, password, 'plain'],
+      (mail || sms) && [say.usePassword, (name) => password(name, {}), 'plain'],
       password_sign_up && [say.signUpByName, signUp, 'plain'],
+      [say.stolen, takeBack, 'plain'],
     ],
   };
 }
+
+function takeBack() {
+  const choice = { take_back: true };
+  show({
+    title: say.takeBack, says: `${say.useOldest}\n\n${say.takeBackSays}`, fields: [[names(), 'name']], main: [t.continue, (name) => onward(name, choice), 'bad'],
+    others: [...services(choice), back()],
+  });
+}
+
+function onward(name: string, choice: FinishSignInRequest) {
+  if ((signedIn.value = keep(name))) return undefined; // It is a sign-in link.
+  const coded = /.@/.test(name) ? ways.value!.mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && ways.value!.sms; // A username may begin with a digit.
+  return coded ? byCode(show, name, (proof) => finish({ ...choice, proof }), [back()]) : password(name, choice);
+}
+
+const services = (choice: FinishSignInRequest) => providers().map((p): Button => [say.continueWith(p.title!), () => { forget(); return toProvider(p.provider, 'SignIn.Finish', choice); }]);
 
 function names() {
   const all = list([ways.value!.mail && say.mail, ways.value!.sms && say.phone, say.username].filter(Boolean) as string[], 'disjunction');
   return all.charAt(0).toUpperCase() + all.slice(1);
 }
 
-const password = (known: string) => show({
+const password = (known: string, choice: FinishSignInRequest) => show({
   title: say.enterPassword, says: known, fields: known ? [[say.ways.PASSWORD, 'password']] : [[names(), 'name'], [say.ways.PASSWORD, 'password']],
-  main: [say.signIn, (...typed) => finish({ proof: { name: known || typed[0], answer: typed.at(-1) } })], others: [back()],
+  main: [say.signIn, (...typed) => finish({ ...choice, proof: { name: known || typed[0], answer: typed.at(-1) } })], others: [back()],
 });
 
 function signUp() {
@@ -75,17 +87,17 @@ function signUp() {
 /** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
 async function finish(request: FinishSignInRequest, provider?: string): Promise<string | undefined> {
   // The answer of another service works only once, so it is asked again.
-  const again = (choice: FinishSignInRequest) => (provider ? toProvider(provider, 'SignIn.Finish', { no_undo: request.no_undo, ...choice }) : finish({ ...request, ...choice }));
+  const again = (choice: FinishSignInRequest) => (provider ? toProvider(provider, 'SignIn.Finish', { ignore_former: request.ignore_former, ...choice }) : finish({ ...request, ...choice }));
   const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {
     const { accounts = [], other_account } = former;
     const several = accounts.length > 1;
-    const undos = accounts.map(({ added_at }): Button => [several ? say.undoInAccount(moment(added_at!)) : say.undoChange, () => again({ undo: true, added_at })]);
+    const each = accounts.map(({ added_at }): Button => [several ? say.takeBackAccount(moment(added_at!)) : say.takeBack, () => again({ take_back: true, added_at })]);
     show({
-      title: say.former, says: [say.formerSays(moment(accounts[0]!.left_at!)), several && say.formerSeveral, other_account && say.formerTaken].filter(Boolean).join(' '),
-      others: [...undos, [other_account ? say.toOtherAccount : say.numberIsNew, () => again({ no_undo: true })], back()],
+      title: say.wasItYou, says: `${[say.formerSays(moment(accounts[0]!.left_at!)), several && say.formerSeveral, other_account && say.formerTaken].filter(Boolean).join(' ')}\n\n${say.takeBackSays}`,
+      others: [...each, [other_account ? say.toOtherAccount : say.numberIsNew, () => again({ ignore_former: true })], back()],
     });
   } else if (dormant) {
     show({
@@ -96,21 +108,20 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
   return link;
 }
 
-function second({ ticket, hint, recovery, passkey, undo }: SecondFactor, first: FinishSignInRequest, again: (choice: FinishSignInRequest) => unknown) {
-  const undoing = first.undo;
+function second({ ticket, hint, recovery, passkey, take_back }: SecondFactor, first: FinishSignInRequest, again: (choice: FinishSignInRequest) => unknown) {
   const use = (proof: Proof) => finish({ ticket, proof });
   const reset = async () => {
     const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
     show({ title: say.resetBegun, says: (number_only ? say.numberFreeAt : say.resetAt)(moment(reset_at!)), others: [back()] });
   };
   const forgotten = () => show({
-    title: say.forgotten, says: undoing ? say.noResetToUndo : say.forgottenSays,
-    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], !undoing && [say.reset, reset], back()],
+    title: say.forgotten, says: first.take_back ? say.noResetToTakeBack : say.forgottenSays,
+    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)], !first.take_back && [say.reset, reset], back()],
   });
-  const notMine = () => show({ title: say.former, says: say.lockSays, others: [[say.undoChange, () => again({ undo: true })], back()] });
+  const notMine = () => show({ title: say.notMyLock, says: `${say.lockSays}\n\n${say.takeBackSays}`, others: [[say.takeBack, () => again({ take_back: true })], back()] });
   show({
     title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [say.signIn, (answer) => use({ answer })],
-    others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], undo && [say.notMyLock, notMine, 'plain'], back()],
+    others: [passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())], [say.forgotten, forgotten, 'plain'], take_back && [say.notMyLock, notMine, 'plain'], back()],
   });
 }
 

@@ -497,21 +497,21 @@ export interface Methods {
    */
   'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
   /**
-   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free, but can
-   * undo the change for a week (SignIn.Finish).
+   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
+   * If that was the anchor, it stays the anchor for a week.
    * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
   /**
-   * SetPassword sets the caller's password, or their second password. If there was no second one, the address, the
-   * number and the other services of the account can undo that for a week (SignIn.Finish).
+   * SetPassword sets the caller's password, or their second password. If there was no second one, a name that is
+   * the anchor can take the account back without it for a week.
    */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
   /**
-   * Remove is refused for the last way to sign in. An address, a number or another service can undo it, as after Add.
-   * If a server key adds, sets or removes any credential, nothing can undo that or an earlier change.
+   * Remove is refused for the last way to sign in. A name that is the anchor stays the anchor for a week; all else is
+   * gone for good. If a server key adds, sets or removes any credential, a former anchor ends, and so does a take-back.
    */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
   /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
@@ -522,6 +522,11 @@ export interface Methods {
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
   /** StopNewNumber stops the wait after which a new phone number replaces the old one. */
   'Credentials.StopNewNumber': [StopNewNumberRequest, StopNewNumberResponse];
+  /**
+   * StopTakeBack is for whoever has not asked to take their account back. It needs a proof of the anchor. The
+   * other devices that wait are signed out.
+   */
+  'Credentials.StopTakeBack': [StopTakeBackRequest, StopTakeBackResponse];
   /** Log returns what has happened to the account, the latest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   /** Get returns the texts that people accept on this server. */
@@ -3627,8 +3632,12 @@ export type SecurityEntryWhat =
   | 'SUSPENDED'
   | 'REINSTATED'
   | 'CREDENTIAL_REPLACED'
-  /** A former address or number has come back. detail: its label. */
+  /** A former anchor has come back. detail: its label. */
   | 'CHANGE_UNDONE'
+  /** It has to wait. */
+  | 'TAKE_BACK_BEGUN'
+  | 'TAKE_BACK_STOPPED'
+  | 'TAKEN_BACK'
   | 'AGE_CORRECTED';
 
 /** A Doubt is a reason why a sign-in is unusual. */
@@ -3933,18 +3942,19 @@ export interface FinishSignInRequest {
   cookie?: boolean;
   request_id?: string;
   /**
-   * The answers to `former`. With undo the address, the number or the other service comes back to the account
-   * that it has left. Ways to sign in and devices that are newer than that change, or a little older, are removed. A second
-   * password is still asked for if it was a week older. A deletion that waits is taken back.
+   * Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
+   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, and a deletion
+   * that waits is taken back. A second password that is a week old is asked for, and stays. If this device has to
+   * wait, the rest waits with it: see take_back in Credentials.List.
    */
-  undo?: boolean;
-  /** With both, it undoes only in the account that has it now. */
-  no_undo?: boolean;
-  /** With undo, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
+  take_back?: boolean;
+  /** Leave the accounts alone that the name has left. */
+  ignore_former?: boolean;
+  /** With take_back, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
   user_id?: string;
   /**
-   * With undo: the added_at of one of UndoOffer.accounts. Without this and user_id, the account is the one that got
-   * the name first.
+   * With take_back: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
+   * that got the name first.
    */
   added_at?: number;
 }
@@ -3955,8 +3965,8 @@ export interface FinishSignInResponse {
   second_factor?: SecondFactor;
   /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
   link?: string;
-  /** What was proved has left an account in the last days. Repeat the call with undo or no_undo. */
-  former?: UndoOffer;
+  /** What was proved is the anchor of an account that it has left. Repeat the call with take_back or ignore_former. */
+  former?: FormerOffer;
   /** The account is new. */
   created?: boolean;
   /**
@@ -3966,16 +3976,16 @@ export interface FinishSignInResponse {
   dormant?: boolean;
 }
 
-export interface UndoOfferAccount {
+export interface FormerOfferAccount {
   /** When the name first came there, in Unix milliseconds. */
   added_at?: number;
   left_at?: number;
 }
 
-export interface UndoOffer {
-  /** Those in which it can undo a change, by added_at. Later ones may be a thief's. */
-  accounts?: UndoOfferAccount[];
-  /** It has one now. no_undo opens that instead of a new one, and undo takes it from there. */
+export interface FormerOffer {
+  /** Those that it can take back, by added_at. Later ones may be a thief's. */
+  accounts?: FormerOfferAccount[];
+  /** It has one now. ignore_former opens that instead of a new one, and take_back takes it from there. */
   other_account?: boolean;
 }
 
@@ -3988,8 +3998,8 @@ export interface SecondFactor {
   passkey?: boolean;
   /** As in ResetSignInResponse. */
   reset_at?: number;
-  /** The second password is new, and may be a thief's. The same call with undo removes it. */
-  undo?: boolean;
+  /** The second password is new, and may be a thief's. The same call with take_back removes it. */
+  take_back?: boolean;
 }
 
 export interface ResetSignInRequest {
@@ -4038,23 +4048,33 @@ export interface ListCredentialsResponse {
   number_confirmed?: boolean;
   /** It waits, because there was no code for the old one. added_at is the end. */
   new_number?: CredentialItem;
-  former?: FormerItem[];
+  former?: FormerItem;
+  /** With `former`, it may not be among the credentials. */
+  anchor?: CredentialItem;
+  take_back?: TakeBackItem;
 }
 
-/**
- * A FormerItem is an address, a number or another service that was replaced or removed, and can undo that with
- * SignIn.Finish.
- */
+/** A FormerItem says that the anchor was replaced or removed, or put behind a second password. */
 export interface FormerItem {
-  way?: CredentialWay;
-  label?: string;
   /** Unix milliseconds, like until. */
   left_at?: number;
+  /** It can take the account back. */
   until?: number;
   /** Ask whether it was them. The device that has made the change asks some hours later, as for a reminder. */
   warn?: boolean;
   /** The account still has it. The change is a second password, where there was none. */
   second_password?: boolean;
+}
+
+/**
+ * A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
+ * can change a credential or delete the account. Warn of it on all other devices.
+ */
+export interface TakeBackItem {
+  /** Unix milliseconds. */
+  at?: number;
+  /** This device has asked for it, and stays signed in. */
+  here?: boolean;
 }
 
 export interface CredentialItem {
@@ -4171,6 +4191,14 @@ export interface StopNewNumberRequest {
 }
 
 export type StopNewNumberResponse = Record<string, never>;
+
+export interface StopTakeBackRequest {
+  proof?: Proof;
+  /** That has got the challenge from SignIn. */
+  installation?: Installation;
+}
+
+export type StopTakeBackResponse = Record<string, never>;
 
 export interface SecurityLogRequest {
   cursor?: string;

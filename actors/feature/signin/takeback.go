@@ -1,0 +1,121 @@
+package signin
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// To take an account back is one step, so that there is no order to get wrong and no gap for a thief to act in:
+// all other devices are signed out, and only the anchor and a second password that guards stay. If the device has
+// to wait, so does this. It then goes on whatever happens to that device, and no credential can change meanwhile.
+
+var takeBacks = entity.OneRow[pb.TakeBack]()
+
+// beginTakeBack is called when the caller's device has signed in with the anchor. If another device has begun,
+// the caller's takes its place, and the time stays.
+func beginTakeBack(tx *entity.Tx, with *pb.Credential) {
+	user.KeepAccount(tx)
+	dropNewNumber(tx)
+	device, _ := known.Get(tx, thisDevice(tx))
+	if !user.Waits(tx, device) {
+		takeBack(tx, with)
+		return
+	}
+	end := time.UnixMilli(device.TrustedAt)
+	if old, ok := takeBacks.Get(tx); ok && old.At < device.TrustedAt {
+		end = time.UnixMilli(old.At)
+	}
+	end, over := tx.WaitUntil(end, probation.Of(tx), &pb.EndTakeBackRequest{})
+	if over {
+		takeBack(tx, with)
+		return
+	}
+	takeBacks.Put(tx, &pb.TakeBack{Credential: with, At: end.UnixMilli(), Device: tx.Caller().Device})
+	changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKE_BACK_BEGUN)
+}
+
+// endTakeBack runs as the device that has last asked. It may run early.
+func endTakeBack(tx *entity.Tx, req *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
+	resp, row := &pb.EndTakeBackResponse{}, takeBacks.Edit(tx)
+	if row.Credential == nil || row.Device != tx.Caller().Device {
+		return resp, nil
+	}
+	switch end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), req); {
+	case !over:
+		row.At = end.UnixMilli()
+		takeBacks.Put(tx, row)
+	case owns(tx, &pb.Proved{Credential: row.Credential}):
+		takeBack(tx, row.Credential)
+	default: // Another account has got the name. Without it no way in would be left.
+		dropTakeBack(tx)
+	}
+	return resp, nil
+}
+
+func takeBack(tx *entity.Tx, with *pb.Credential) {
+	forgetTakeBack(tx)
+	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
+		if !same(with, c) && c.Way != pb.Credential_SECOND_PASSWORD {
+			drop(tx, c)
+		}
+	}
+	user.SignOutOthers(tx)
+	for _, key := range others(tx, func(*pb.KnownDevice) bool { return true }) {
+		known.Delete(tx, key)
+	}
+	changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKEN_BACK)
+}
+
+// stopTakeBack needs the anchor, and no trust: a thief can take that away.
+func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToTakeBackResponse, error) {
+	if err := requireSignedIn(tx); err != nil {
+		return nil, err
+	}
+	row, ok := takeBacks.Get(tx)
+	switch {
+	case !ok:
+		return nil, entity.Errorf(entity.NotFound, "nobody is taking this account back")
+	case !same(row.Credential, req.Proved.Credential):
+		return nil, errNoAnchor(row.Credential)
+	}
+	if err := spend(tx, req.Proved); err != nil {
+		return nil, err
+	}
+	dropTakeBack(tx)
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.Waits(tx, d) })...)
+	return &pb.ObjectToTakeBackResponse{}, nil
+}
+
+func dropTakeBack(tx *entity.Tx) {
+	if row, ok := takeBacks.Get(tx); ok {
+		forgetTakeBack(tx)
+		changed(tx, user.Credentials.Edit(tx), row.Credential.Way, pb.SecurityEntry_TAKE_BACK_STOPPED)
+	}
+}
+
+func forgetTakeBack(tx *entity.Tx) {
+	if takeBacks.Has(tx) {
+		takeBacks.Delete(tx)
+		tx.CancelTold(nil, &pb.EndTakeBackRequest{})
+	}
+}
+
+// requireNoTakeBack returns an error while the account is being taken back, except for a server key.
+func requireNoTakeBack(v entity.Viewer) error {
+	if row, ok := takeBacks.Get(v); ok && v.Caller().Key() == "" {
+		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", moment(row.At))
+	}
+	return nil
+}
+
+func errNoAnchor(anchor *pb.Credential) error {
+	if anchor == nil {
+		return entity.Errorf(entity.Denied, "nothing can take this account back yet: sign in, and remove the devices and the ways to sign in that are not yours")
+	}
+	return entity.Errorf(entity.Denied, "this needs %s", cmp.Or(anchor.Label, "your password"))
+}

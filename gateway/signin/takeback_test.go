@@ -1,0 +1,268 @@
+package signin
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// decoy passes a name through a new account.
+func (w *world) decoy(to string) *app {
+	other := w.stranger(int(w.Now().Unix()))
+	other.finish(&pb.FinishSignInRequest{Proof: other.code(to), IgnoreFormer: true})
+	return other.adds(fmt.Sprint(w.Now().Unix(), eveMail))
+}
+
+func TestADecoyHidesNoWayBack(t *testing.T) {
+	for name, last := range map[string]func(phone *app){
+		"replaced again":    func(phone *app) { phone.adds(eveMail) },
+		"a second password": func(phone *app) { phone.locks() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, phone := settled(t, annMail)
+			phone.confirms(annMail).adds(eveMail)
+			for range 10 {
+				w.decoy(annMail)
+			}
+			last(phone.adds(annMail))
+			ann := w.app()
+			undo := ann.takingBack(annMail)
+			ann.finish(undo)
+			ann.finish(undo) // The reply was lost.
+			ann.inside(phone, true)
+			ann.signsInWith("MAIL a…@example.org")
+		})
+	}
+}
+
+func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
+	w, earlier := settled(t, annMail)
+	earlier.confirms(annMail).adds(newMail)
+	ann := w.decoy(annMail)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, UserId: ann.tokens.UserId})
+	ann.signsInWith("MAIL a…@example.org")
+	earlier.signsInWith("MAIL n…@example.org")
+}
+
+func TestAKeyEndsTheWayBack(t *testing.T) {
+	for name, rescue := range map[string]proto.Message{
+		"adds":    &pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})},
+		"removes": &pb.RemoveCredentialRequest{Id: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, eve := settled(t, eveMail)
+			eve.confirms(eveMail).adds(annMail).adds(newMail)
+			_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", eve.tokens.UserId), rescue)
+			must(t, err)
+			eve.refused(eve.takingBack(eveMail), entity.Expired)
+		})
+	}
+}
+
+func TestAThiefsNameDoesNotOutlastTheWayBackOfTheAnchor(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(eveMail).pass(5 * time.Minute)
+	phone.adds(annMail).pass(7*day - 2*time.Minute)
+	eve := w.app()
+	eve.refused(eve.takingBack(eveMail), entity.Expired)
+}
+
+func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
+	w, _ := settled(t, annNumber)
+	w.configure(Config{Providers: map[string]Provider{"good": liar(t)}})
+	phone, ann := w.app(), w.app()
+	phone.finish(with(phone.returns("good", nil)))
+	phone.adds(eveMail).removes(pb.Credential_PROVIDER)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.returns("good", nil), TakeBack: true})
+	ann.inside(phone, true)
+	if all := ann.list().Credentials; len(all) != 1 || all[0].Way != pb.Credential_PROVIDER {
+		t.Errorf("the account has %v", all)
+	}
+}
+
+func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
+	w, first := settled(t, annMail)
+	first.confirms(annMail).adds(newMail)
+	second, ann := w.decoy(annMail), w.app()
+	proof := ann.code(annMail)
+	offered := ann.finish(with(proof)).GetFormer().GetAccounts()
+	if len(offered) != 2 {
+		t.Fatalf("the offer has %v", offered)
+	}
+	ann.finish(&pb.FinishSignInRequest{Proof: proof, TakeBack: true, AddedAt: offered[1].AddedAt})
+	ann.inside(second, true)
+
+	w.pass(day)
+	ann.confirms(annMail).locks().pass(time.Minute)
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, IgnoreFormer: true})
+	ann.inside(second, true)
+	ann.signsInWith("MAIL a…@example.org")
+}
+
+func (a *app) confirmsWithPassword() *app {
+	a.t.Helper()
+	a.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
+	return a
+}
+
+func TestAStolenPasswordLeavesTheWayBackOfTheOldestName(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, eve := w.app(), w.app()
+	ann.finish(signUp(gardener))
+	ann.adds(annMail).pass(8 * day)
+	eve.finish(with(gardener))
+	eve.adds(eveMail).do(allOthers())
+	w.app().takesBack(annMail).inside(ann, true)
+}
+
+func (a *app) stops(to string) *pb.StopTakeBackRequest {
+	return &pb.StopTakeBackRequest{Proof: a.code(to)}
+}
+
+func TestWhatTheOwnerRemovesBesideTheAnchorIsGoneInAnyOrder(t *testing.T) {
+	for name, ends := range map[string]func(ann *app){
+		"with a code":       func(ann *app) { ann.confirms(annMail).removes(pb.Credential_PHONE); ann.do(allOthers()) },
+		"with the password": func(ann *app) { ann.confirmsWithPassword().removes(pb.Credential_PHONE); ann.do(allOthers()) },
+		"after a second password": func(ann *app) {
+			ann.confirms(annMail).locks().removes(pb.Credential_PHONE)
+			ann.do(allOthers())
+		},
+		"after signing out": func(ann *app) { ann.do(allOthers()); ann.confirms(annMail).removes(pb.Credential_PHONE) },
+		"after a new address": func(ann *app) {
+			ann.confirms(annMail).adds(newMail).pass(day)
+			ann.confirms(newMail).removes(pb.Credential_PHONE)
+			ann.pass(6*day + time.Hour) // The way back of the old address is over.
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			ann.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
+			w.pass(8 * day)
+			ends(ann)
+			eve := w.app()
+			eve.refused(eve.takingBack(newNumber), entity.Expired)
+		})
+	}
+}
+
+func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
+	w.pass(8 * day)
+	ann := w.stranger(1).takesBack(annMail)
+	if mine, theirs := ann.list().TakeBack, phone.list().TakeBack; !mine.GetHere() || theirs.GetHere() || theirs.GetAt() != ann.list().TrustedAt {
+		t.Fatalf("her device is told %v, and the phone %v", mine, theirs)
+	}
+	phone.disowns(ann)
+	phone.do(allOthers())
+	w.pass(23 * time.Hour)
+	phone.confirmsWithPassword()
+	for _, req := range []proto.Message{
+		&pb.AddCredentialRequest{Proof: phone.code(eveMail)},
+		&pb.RemoveCredentialRequest{Id: 1},
+		&pb.SetPasswordRequest{Password: password, Second: true},
+		&pb.DeleteAccountRequest{UserId: phone.tokens.UserId},
+		&pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
+		phone.stops(newNumber),
+		phone.takingBack(newNumber),
+	} {
+		phone.refused(req, entity.Denied)
+	}
+	w.pass(time.Hour)
+	phone.isOut()
+	ann.signIn(annMail).inside(phone, true)
+	ann.signsInWith("MAIL a…@example.org")
+}
+
+func TestASecondTakeBackKeepsTheTimeOfTheFirst(t *testing.T) {
+	w, phone := settled(t, annMail)
+	first := w.stranger(1).takesBack(annMail)
+	w.pass(20 * time.Hour)
+	second := w.stranger(2).takesBack(annMail)
+	w.pass(4 * time.Hour)
+	phone.isOut()
+	first.isOut()
+	if second.list().TrustedAt == 0 {
+		t.Error("the second device does not wait its own time")
+	}
+}
+
+func TestTheOwnerStopsWhoeverHasGotOneCode(t *testing.T) {
+	for name, owner := range map[string]func(phone *app) *app{
+		"on their phone":         func(phone *app) *app { return phone },
+		"on a device that waits": func(phone *app) *app { return phone.stranger(2).signIn(annMail) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, phone := settled(t, annMail)
+			phone.confirms(annMail).adds(annNumber).refused(phone.stops(annMail), entity.NotFound)
+			eve := w.stranger(1).takesBack(annMail)
+			eve.refused(allOthers(), entity.Denied)
+			ann := owner(phone)
+			ann.do(ann.stops(annMail))
+			eve.isOut()
+			w.pass(2 * day)
+			phone.signsInWith("MAIL a…@example.org", "PHONE +44…23")
+			phone.confirms(annMail).removes(pb.Credential_PHONE)
+		})
+	}
+}
+
+func TestAKeyStopsATakeBack(t *testing.T) {
+	w, ann := settled(t, annMail)
+	w.stranger(1).takesBack(annMail)
+	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", ann.tokens.UserId),
+		&pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})})
+	must(t, err)
+	w.pass(2 * day)
+	ann.signsInWith("MAIL a…@example.org", "PASSWORD ")
+}
+
+func TestWithoutASettledNameThePasswordIsTheAnchor(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	phone, ann := w.app(), w.stranger(1)
+	phone.finish(signUp(gardener))
+	phone.adds(eveMail).pass(6*day + 12*time.Hour)
+	ann.finish(&pb.FinishSignInRequest{Proof: gardener, TakeBack: true})
+	w.pass(13 * time.Hour) // The thief's address is a week old now.
+	phone.refused(phone.takingBack(eveMail), entity.Denied)
+	w.pass(11 * time.Hour)
+	phone.isOut()
+	ann.signsInWith("PASSWORD ")
+}
+
+func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, eve := w.app(), w.app()
+	ann.finish(signUp(gardener))
+	ann.adds(eveMail).do(&pb.SetPasswordRequest{Password: "a better one"})
+	ann.removes(pb.Credential_MAIL)
+	eve.refused(eve.takingBack(eveMail), entity.Expired)
+}
+
+func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
+	w, _ := settled(t, annMail)
+	ann := w.app()
+	proof := ann.code(annMail)
+	ann.finish(with(proof))
+	ann.refused(&pb.FinishSignInRequest{Proof: proof, TakeBack: true}, entity.Expired) // It must not pass for a repeat.
+}
+
+// The server sees the same as when a thief has kept the phone, and the owner comes on a new one.
+func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
+	for _, guarded := range []bool{false, true} {
+		t.Run(fmt.Sprint(guarded), func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			if ann.confirms(annMail); guarded {
+				ann.locks().pass(7 * day)
+				ann.confirmsWithPassword()
+			}
+			ann.adds(newMail)
+			w.stranger(1).takesBack(annMail).inside(ann, !guarded)
+		})
+	}
+}

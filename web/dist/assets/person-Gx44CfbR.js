@@ -1,1 +1,0 @@
-export{t as Person}from"./person-UAnA6Uoh.js";
