@@ -1,0 +1,216 @@
+package geo
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	h3 "github.com/uber/h3-go/v4"
+)
+
+const (
+	// Residents is the least number of people who live in an area that is smaller than a district. What hides
+	// somebody is doors, and not other users: four false accounts would make a crowd of five.
+	Residents = 1000
+	// leastSquareKm is the size of the smallest hexagon of the resolution Finest. Only the pentagons are smaller.
+	leastSquareKm = 0.44
+	// mostInACell are more people than live in any cell of that resolution.
+	mostInACell = 150_000
+	// mostInATown are more than live in any town.
+	mostInATown = 50_000_000
+)
+
+// A Census says how many people live in each cell of the resolution Finest.
+type Census map[Area]float64
+
+// ReadCensus reads lines with a number of people, a latitude and a longitude, which spaces, tabs, commas or semicolons
+// separate. It skips comments, which begin with #. With towns, each line is a whole town.
+func ReadCensus(r io.Reader, towns bool) (Census, error) {
+	c, lines := Census{}, bufio.NewScanner(r)
+	for n := 1; lines.Scan(); n++ {
+		line, _, _ := strings.Cut(lines.Text(), "#")
+		fields := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r,;", r) })
+		if len(fields) == 0 {
+			continue
+		}
+		people, at, ok := parseLine(fields)
+		switch {
+		case !ok:
+			return nil, fmt.Errorf("line %d must have three numbers: people, a latitude from -90 to 90, and a longitude from -180 to 180", n)
+		case towns:
+			c.AddTown(people, at)
+		default:
+			c[At(at, Finest)] += people
+		}
+	}
+	return c, lines.Err()
+}
+
+func parseLine(fields []string) (people float64, at Point, ok bool) {
+	into := []*float64{&people, &at.Lat, &at.Lng}
+	if len(fields) != len(into) {
+		return 0, at, false
+	}
+	for i, text := range fields {
+		var err error
+		if *into[i], err = strconv.ParseFloat(text, 64); err != nil {
+			return 0, at, false
+		}
+	}
+	return people, at, people >= 0 && people <= mostInATown && at.Valid()
+}
+
+// AddTown spreads the people of a town over a disc. Larger towns are denser: from 1,500 to 10,000 people on a km².
+func (c Census) AddTown(people float64, at Point) {
+	const perDot, goldenAngle, kmPerDegree = 250, 2.399963, 111.195
+	density := min(10_000, max(1500, 2500*math.Pow(people/100_000, .25)))
+	radius, dots := math.Sqrt(people/density/math.Pi)/kmPerDegree, math.Ceil(people/perDot)
+	for i := 0.0; i < dots; i++ {
+		far := radius * math.Sqrt((i+.5)/dots)
+		sin, cos := math.Sincos(i * goldenAngle)
+		c[At(Point{at.Lat + far*cos, at.Lng + far*sin/math.Cos(at.Lat*math.Pi/180)}, Finest)] += people / dots
+	}
+}
+
+// Plausible returns an error if the lines of a census cannot be where their people live. A map from it would call
+// cells crowded in which few have their door.
+func (c Census) Plausible() error {
+	all, lumped := 0.0, 0.0
+	for _, a := range slices.Sorted(maps.Keys(c)) {
+		if c[a] > mostInACell {
+			return fmt.Errorf("%.0f people cannot live on the %.2f km² around %s", c[a], a.SquareKm(), a.Centre())
+		}
+		if all += c[a]; c[a] >= Residents && !slices.ContainsFunc(a.Around()[1:], func(next Area) bool { return c[next] > 0 }) {
+			lumped += c[a]
+		}
+	}
+	switch {
+	case all == 0:
+		return fmt.Errorf("nobody lives there")
+	case lumped > all/2:
+		return fmt.Errorf("%.0f %% of the people live in crowded cells that have no neighbours, so the lines are for larger regions", 100*lumped/all)
+	}
+	return nil
+}
+
+func (p Point) String() string { return fmt.Sprintf("%.3f, %.3f", p.Lat, p.Lng) }
+
+// Divide returns a map in which the districts of the census are as fine as the promise allows. All others are as in base.
+func (c Census) Divide(base *Map) *Map {
+	sums := map[Area]float64{}
+	for _, a := range slices.Sorted(maps.Keys(c)) { // In order, so that the same census gives the same sums.
+		for res := Coarsest; res <= Finest && c[a] > 0; res++ {
+			sums[a.In(res)] += c[a]
+		}
+	}
+	var parts [Finest - Coarsest]map[uint64]byte
+	counted := map[uint64]bool{}
+	for i := range parts {
+		parts[i] = map[uint64]byte{}
+	}
+	var divide func(Area)
+	divide = func(a Area) {
+		for _, part := range ownParts(a, sums) {
+			parts[a.Res()-Coarsest][short(a)] |= 1 << digit(part)
+			divide(part)
+		}
+	}
+	for a := range sums {
+		if a.Res() == Coarsest {
+			counted[short(a)] = true
+			divide(a)
+		}
+	}
+	m := &Map{}
+	for i, old := range base.levels {
+		for j, cell := range old.cells {
+			if !counted[cell>>(digitBits*i)] {
+				parts[i][cell] = old.parts[j]
+			}
+		}
+		m.levels[i].cells = slices.Sorted(maps.Keys(parts[i]))
+		for _, cell := range m.levels[i].cells {
+			m.levels[i].parts = append(m.levels[i].parts, parts[i][cell])
+		}
+	}
+	return m
+}
+
+// ownParts returns the parts of a cell that are areas of their own. Those with too few people stay together, with as
+// many of the others as they need. So a coast does not make a city coarse, and what is left over is never small.
+func ownParts(a Area, sums map[Area]float64) []Area {
+	if a.Res() == Finest {
+		return nil
+	}
+	parts := a.parts()
+	enough := func(part Area) bool { return sums[part] >= Residents && part.SquareKm() >= leastSquareKm }
+	slices.SortStableFunc(parts, func(p, q Area) int { return cmp.Compare(sums[p], sums[q]) })
+	own, rest := slices.DeleteFunc(slices.Clone(parts), func(part Area) bool { return !enough(part) }), 0.0
+	for _, part := range parts {
+		if !enough(part) {
+			rest += sums[part]
+		}
+	}
+	// A pentagon is too small even with enough people, so it always gets a neighbour.
+	if len(own) > 0 && len(own) < len(parts) && (rest < Residents || len(own) == len(parts)-1) {
+		own = own[1:]
+	}
+	return own
+}
+
+func (a Area) parts() (parts []Area) {
+	cells, _ := h3.Cell(a).Children(a.Res() + 1) // It fails only for what is no cell.
+	for _, c := range cells {
+		parts = append(parts, Area(c))
+	}
+	return parts
+}
+
+// A Survey says how fine a map is for the people of a census, from Finest to Coarsest.
+type Survey [Finest - Coarsest + 1]struct {
+	Resolution int     `json:"resolution"`
+	SquareKm   float64 `json:"square_km"` // of an average cell
+	Areas      int     `json:"areas"`
+	People     float64 `json:"people"`
+}
+
+// Survey returns an error if a map breaks the promise anywhere in the districts of the census. It shares no
+// arithmetic with Divide: it asks the map about each of their cells.
+func (c Census) Survey(m *Map) (s Survey, err error) {
+	for i := range s {
+		s[i].Resolution = Finest - i
+		s[i].SquareKm, _ = h3.HexagonAreaAvgKm2(Finest - i) // It fails only for what is no resolution.
+	}
+	districts := map[Area]bool{}
+	for a, people := range c {
+		if people > 0 {
+			districts[a.In(Coarsest)] = true
+		}
+	}
+	for _, district := range slices.Sorted(maps.Keys(districts)) {
+		cells, _ := h3.Cell(district).Children(Finest) // It fails only for what is no cell.
+		people, inside := map[Area]float64{}, map[Area][]Area{}
+		for _, cell := range cells {
+			a := m.Shown(Area(cell))
+			people[a], inside[a] = people[a]+c[Area(cell)], append(inside[a], Area(cell))
+		}
+		for _, a := range slices.Sorted(maps.Keys(people)) {
+			switch first := inside[a][0]; {
+			case len(inside[a]) == len(cells):
+			case math.Round(people[a]) < Residents:
+				return s, fmt.Errorf("only %.0f people live in the area %s, around %s", people[a], a, first.Centre())
+			case len(inside[a]) == 1 && first.SquareKm() < leastSquareKm:
+				return s, fmt.Errorf("the area %s, around %s, has only %.2f km²", a, first.Centre(), first.SquareKm())
+			}
+			s[Finest-a.Res()].Areas++
+			s[Finest-a.Res()].People += people[a]
+		}
+	}
+	return s, nil
+}

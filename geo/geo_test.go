@@ -1,0 +1,265 @@
+package geo
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	h3 "github.com/uber/h3-go/v4"
+)
+
+var louvre = Point{48.861, 2.336}
+
+func anywhere(r *rand.Rand) Point {
+	return Point{math.Asin(2*r.Float64()-1) * 180 / math.Pi, r.Float64()*360 - 180}
+}
+
+// vectors returns the fields of the lines of a file that clients test with, too.
+func vectors(t *testing.T, name string) (all [][]string) {
+	text, err := os.ReadFile("testdata/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if line[0] != '#' {
+			all = append(all, strings.Split(strings.TrimSpace(line), "\t"))
+		}
+	}
+	return all
+}
+
+func scan(t *testing.T, fields []string, into ...any) {
+	if _, err := fmt.Sscan(strings.Join(fields, " "), into...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestPlacesAreShownAsTheVectorsSay(t *testing.T) {
+	for _, want := range vectors(t, "areas.tsv") {
+		var p Point
+		scan(t, want[1:3], &p.Lat, &p.Lng)
+		cell, _ := Parse(want[3])
+		shown := World().Shown(cell)
+		if got := strings.Fields(fmt.Sprint(At(p, Finest), shown, shown.Res(), cell.District())); !slices.Equal(got, want[3:]) {
+			t.Errorf("%s gives %v, want %v", want[0], got, want[3:])
+		}
+	}
+}
+
+func TestOnlyCellsOfFourResolutionsAreAreas(t *testing.T) {
+	for _, text := range []string{"", "0", "Paris", "-881fb4675bfffff", "881fb4675bffff0", "881fb4675bfffff0", "1881fb4675bfffff", At(louvre, 4).String(), At(louvre, 9).String()} {
+		if a, ok := Parse(text); ok || a != 0 {
+			t.Errorf("%q is the area %v", text, a)
+		}
+	}
+	if a := At(Point{math.NaN(), 0}, Finest); a != 0 {
+		t.Errorf("no point is in %v", a)
+	}
+}
+
+func TestTheBitsOfAnAreaAgreeWithTheLibrary(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	var cells []h3.Cell
+	for range 20_000 {
+		cells = append(cells, h3.Cell(At(anywhere(r), Finest)))
+	}
+	for res := Coarsest; res <= Finest; res++ {
+		pentagons, _ := h3.Pentagons(res)
+		for _, p := range pentagons {
+			disk, _ := p.GridDisk(2)
+			if cells = append(cells, disk...); len(Area(p).Around()) != 6 {
+				t.Fatalf("around the pentagon %v are %v", p, Area(p).Around())
+			}
+		}
+	}
+	for _, c := range cells {
+		for res := Coarsest; res <= c.Resolution(); res++ {
+			parent, _ := c.Parent(res)
+			if got := Area(c).In(res); got != Area(parent) {
+				t.Fatalf("%v in resolution %d is %v, want %v", c, res, got, parent)
+			}
+			for i, next := range Area(parent).Around() {
+				if first, last := next.Span(); (first <= Area(c).Order() && Area(c).Order() <= last) != (i == 0) {
+					t.Fatalf("%v lies in %v, and the span of %v is %x to %x", c, parent, next, first, last)
+				}
+			}
+		}
+		if shown := World().Shown(Area(c)); World().Shown(shown) != shown || Area(c).In(shown.Res()) != shown {
+			t.Fatalf("%v is shown as %v, and that as %v", c, shown, World().Shown(shown))
+		}
+	}
+}
+
+func TestNobodyIsFurtherAwayThanWithinSays(t *testing.T) {
+	r, said := rand.New(rand.NewPCG(2, 1)), map[uint32]int{}
+	for range 50_000 {
+		p, degrees := anywhere(r), math.Pow(10, r.Float64()*2-.5)/111
+		q := Point{min(90, max(-90, p.Lat+degrees*r.NormFloat64())), p.Lng + degrees*r.NormFloat64()/max(.001, math.Cos(p.Lat*math.Pi/180))}
+		a, b := At(p, Finest).In(Coarsest+r.IntN(4)), At(q, Finest).In(Coarsest+r.IntN(4))
+		km, near := Within(a, b)
+		if said[km]++; near && Metres(p, q) > float64(km)*1000 {
+			t.Fatalf("%v and %v are %.0f m apart, but said to be within %d km", p, q, Metres(p, q), km)
+		}
+	}
+	if len(said) != 6 {
+		t.Errorf("not every distance was said: %v", said)
+	}
+}
+
+func TestThePartsOfAnAreaLieWithinItsRadius(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 1))
+	for range 20_000 {
+		cell := At(anywhere(r), Finest)
+		corners, _ := h3.Cell(cell).Boundary()
+		for res := Coarsest; res <= Finest; res++ {
+			if km := Metres(cell.In(res).Centre(), Point(corners[r.IntN(len(corners))])) / 1000; km > radiusKm[res] {
+				t.Fatalf("a corner of %v is %.2f km from the centre of %v", cell, km, cell.In(res))
+			}
+		}
+	}
+}
+
+func TestAPhoneSaysWhatTheVectorsSay(t *testing.T) {
+	var s Stays
+	for i, want := range vectors(t, "stays.tsv") {
+		var f Fix
+		scan(t, want[:3], &f.Lat, &f.Lng, &f.Accuracy)
+		if got := s.Say(f).String(); got != want[4] {
+			t.Errorf("for fix %d it says %s, want %s", i+1, got, want[4])
+		}
+	}
+}
+
+func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
+	corners, _ := h3.Cell(At(louvre, Finest)).Boundary()
+	home := Point{(corners[0].Lat + corners[1].Lat) / 2, (corners[0].Lng + corners[1].Lng) / 2}
+	r, now := rand.New(rand.NewPCG(1, 1)), time.Unix(0, 0)
+	var s Stays
+	fixed, said := map[Area]bool{}, map[Area]bool{}
+	for range 400 { // Longer than a place is remembered, and with more places than that.
+		now = now.Add(24 * time.Hour)
+		elsewhere := Fix{Point{home.Lat + .01 + r.Float64(), home.Lng + r.Float64()}, 20, now}
+		s.Say(elsewhere)
+		s.Say(elsewhere)
+		s.Say(Fix{Point{home.Lat - .01 - r.Float64(), home.Lng}, 20, now})
+		for range 8 {
+			p := Point{home.Lat + r.NormFloat64()*.00012, home.Lng + r.NormFloat64()*.00016}
+			fixed[At(p, Finest)], said[s.Say(Fix{p, 20, now})] = true, true
+		}
+	}
+	if len(fixed) < 2 || len(said) != 1 {
+		t.Errorf("the fixes lie in %d cells and %d are said, want several and 1", len(fixed), len(said))
+	}
+}
+
+func TestAPhoneRemembersFewPlacesAndNotForEver(t *testing.T) {
+	var s Stays
+	for i := range 2 * (maxStays + 50) {
+		s.Say(Fix{Point: Point{float64(i/2) / 10, 0}})
+	}
+	if len(s.known) != maxStays {
+		t.Errorf("it remembers %d places, want %d", len(s.known), maxStays)
+	}
+	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(stayLife + time.Hour)}); len(s.known) != 0 {
+		t.Errorf("it still remembers %d", len(s.known))
+	}
+}
+
+func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
+	pentagons, _ := h3.Pentagons(Finest)
+	r, finest := rand.New(rand.NewPCG(4, 1)), 0
+	for _, at := range []Point{louvre, {-16.85, 179.999}, {89.9, 0}, Area(pentagons[0]).Centre(), anywhere(r), anywhere(r)} {
+		c := Census{}
+		c.AddTown(400_000, at)
+		for range 60 {
+			c.AddTown(math.Pow(10, 2+r.Float64()*2.5), Point{min(89.95, at.Lat+r.NormFloat64()/10), at.Lng + r.NormFloat64()/10})
+		}
+		c[At(at, Finest)] += 5000
+		m, err := ParseMap(c.Divide(World()).Bytes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := c.Survey(m)
+		if finest += s[0].Areas; err != nil || c.Plausible() != nil {
+			t.Errorf("around %v: %v, %v", at, err, c.Plausible())
+		}
+		if suva := At(Point{-18.14, 178.44}, Finest); m.Shown(suva) != suva {
+			t.Errorf("a census around %v has changed another district", at)
+		}
+	}
+	if finest < 300 {
+		t.Errorf("only %d areas are of the finest kind", finest)
+	}
+}
+
+func TestASurveyFindsAnAreaWithFewPeople(t *testing.T) {
+	few := Census{At(louvre, Finest): Residents - 1}
+	if _, err := few.Survey(World()); err == nil {
+		t.Error("Paris keeps the promise with 999 people")
+	}
+	if m := few.Divide(World()); m.Shown(At(louvre, Finest)).Res() != Coarsest {
+		t.Error("the census has not replaced its district")
+	}
+}
+
+func TestACensusThatCannotBeTrueIsRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                   "nobody lives there",
+		"# people lat lng\n\n10 48.8":        "line 3 must have three numbers",
+		"10 2.3 248.8":                       "line 1 must",
+		"-1 48.8 2.3":                        "line 1 must",
+		"NaN 48.8 2.3":                       "line 1 must",
+		"2100000,48.86,2.35":                 "2100000 people cannot live on",
+		"9000;48.86;2.35\r\n7000\t48.9\t2.5": "100 % of the people",
+	} {
+		c, err := ReadCensus(strings.NewReader(text), false)
+		if err == nil {
+			err = c.Plausible()
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q gives %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestAMapThatIsCutIsRefused(t *testing.T) {
+	if !bytes.Equal(World().Bytes(), builtIn) {
+		t.Error("the built-in map is not written as it was read")
+	}
+	for _, b := range [][]byte{nil, builtIn[:1], builtIn[:len(builtIn)/2], builtIn[:len(builtIn)-1], append(slices.Clone(builtIn), 0)} {
+		if _, err := ParseMap(b); err == nil {
+			t.Errorf("%d of %d bytes are a map", len(b), len(builtIn))
+		}
+	}
+}
+
+func FuzzParseMap(f *testing.F) {
+	c := Census{}
+	c.AddTown(50_000, louvre)
+	f.Add(c.Divide(&Map{}).Bytes())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if m, err := ParseMap(b); err == nil && !m.Shown(At(louvre, Finest)).Valid() {
+			t.Error("it shows what is no area")
+		}
+	})
+}
+
+func BenchmarkShown(b *testing.B) {
+	m, a := World(), At(louvre, Finest)
+	for b.Loop() {
+		m.Shown(a)
+	}
+}
+
+func BenchmarkWithin(b *testing.B) {
+	here, there := At(louvre, Finest), At(Point{48.87, 2.35}, Finest)
+	for b.Loop() {
+		Within(here, there)
+	}
+}
