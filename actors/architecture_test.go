@@ -76,7 +76,7 @@ var imports = map[string]string{
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"actors/entity", "actors/conversation", "actors/user", "actors/feature", "actors/feature/", "servers"}
+var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/feature", "actors/feature/", "servers"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.

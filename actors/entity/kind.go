@@ -52,6 +52,17 @@ type KindRules struct {
 	Follows func(v *View, yield func(Follow) bool)
 }
 
+// WithoutLog returns the rules of a kind whose entities emit no events. number is as in KindRules.
+func WithoutLog(number func(t Tenant, id string) uint64) KindRules {
+	return KindRules{
+		Number:   number,
+		Reach:    func(*View, Caller) Reach { return Reach{} },
+		Author:   func(Viewer, Caller) uint32 { return 0 },
+		Name:     func(Viewer, uint32) string { return "" },
+		Audience: func(Viewer) *Audience { return &Audience{} },
+	}
+}
+
 func (r *Registry) addKinds(features []Feature) (errs []error) {
 	channels := map[string]pb.Kind{}
 	for _, f := range features {

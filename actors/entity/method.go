@@ -130,7 +130,9 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 		return nil, fmt.Errorf("%s is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS", name)
 	case p.command != nil && readOnly:
 		return nil, fmt.Errorf("%s is a Command, so its rpc must not have option idempotency_level = NO_SIDE_EFFECTS", name)
-	case !readOnly && !m.Internal && !retryable:
+	case op.GetUnnoted() && retryable:
+		return nil, fmt.Errorf("%s is unnoted, so its request must have no request_id", name)
+	case !readOnly && !m.Internal && !retryable && !op.GetUnnoted():
 		return nil, fmt.Errorf("%s: the request of a command needs a request_id", name)
 	case m.page && m.On != pb.Kind_CONVERSATION:
 		return nil, fmt.Errorf("%s: a page is a CONVERSATION", name)

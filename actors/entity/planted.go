@@ -34,6 +34,8 @@ const (
 	TableForgotten        // the rows about an erased person in some tables stay
 	ErasedReturns         // a late tell brings back an erased person
 	FileKept              // the owner of a file does not hear that a message with it is gone
+	CellShown             // others are told the cell that a phone has said, and not its area
+	MoveShownAtOnce       // others see a move at once, and not at the next tick
 	bugs
 )
 
@@ -42,7 +44,7 @@ var bugNames = [bugs]string{
 	"undurable-position", "passivate-pending", "outbox-not-resumed", "seq-reused", "requests-forgotten",
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
-	"table-forgotten", "erased-returns", "file-kept",
+	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once",
 }
 
 func (b Bug) String() string { return bugNames[b] }
@@ -54,7 +56,7 @@ func (tx *Tx) Planted(b Bug) bool { return tx.memory.planted == b }
 // it, too, and other checks must find it.
 func (b Bug) Anywhere() Bug {
 	switch b {
-	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept:
+	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, CellShown, MoveShownAtOnce:
 		return b
 	}
 	return NoBug

@@ -16,6 +16,13 @@ type Purpose struct {
 	// only be increased if people have to agree again.
 	Version uint32
 	About   string // what the data is used for, to be read after "We use your data"
+
+	needs []Switch
+}
+
+// Offered reports whether a tenant has the feature that needs the purpose.
+func (p Purpose) Offered(g Governed) bool {
+	return !slices.ContainsFunc(p.needs, func(s Switch) bool { return !s.Of(g) })
 }
 
 // purposes has declared purposes.
@@ -25,9 +32,10 @@ type purposes []Purpose
 // initialization.
 var allPurposes purposes
 
-// NewPurpose declares a Purpose. It must be a package variable, like a table.
-func NewPurpose(name string, version uint32, about string) Purpose {
-	p := Purpose{name, version, about}
+// NewPurpose declares a Purpose. It must be a package variable, like a table. People are asked for it only
+// where the switches that it needs are on.
+func NewPurpose(name string, version uint32, about string, needs ...Switch) Purpose {
+	p := Purpose{name, version, about, needs}
 	allPurposes = append(allPurposes, p)
 	return p
 }

@@ -6,16 +6,16 @@ import (
 )
 
 func TestAWrongPurposeIsToldWhenARegistryIsMade(t *testing.T) {
-	good := Purpose{"contacts", 1, "to find people"}
+	good := Purpose{"contacts", 1, "to find people", nil}
 	for _, c := range []struct {
 		purpose Purpose
 		want    string // in the error; empty: there is none
 	}{
-		{Purpose{"location", 1, "to find places"}, ""},
+		{Purpose{"location", 1, "to find places", nil}, ""},
 		{good, "contacts is declared twice"},
-		{Purpose{"myPlaces", 1, "to find places"}, `"myPlaces" must be words in lower case`},
-		{Purpose{"location", 0, "to find places"}, "location needs a version"},
-		{Purpose{"location", 1, "places"}, `a text "to …"`},
+		{Purpose{"myPlaces", 1, "to find places", nil}, `"myPlaces" must be words in lower case`},
+		{Purpose{"location", 0, "to find places", nil}, "location needs a version"},
+		{Purpose{"location", 1, "places", nil}, `a text "to …"`},
 	} {
 		err := purposes{good, c.purpose}.check()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -32,6 +32,9 @@ func User(t Tenant, subject string) Ref { return Ref{t, pb.Kind_USER, UserNumber
 // Conversation returns the Ref of a conversation.
 func Conversation(t Tenant, id uint64) Ref { return Ref{t, pb.Kind_CONVERSATION, id} }
 
+// Cell returns the Ref of a district of the map.
+func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district} }
+
 // Outside reports whether the Ref is no entity, but a follower or another server.
 func (r Ref) Outside() bool { return r.Kind == pb.Kind_OUTSIDE }
 

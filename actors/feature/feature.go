@@ -18,6 +18,7 @@ import (
 	"kith/actors/feature/marks"
 	"kith/actors/feature/messages"
 	"kith/actors/feature/modes"
+	"kith/actors/feature/nearby"
 	"kith/actors/feature/pages"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
@@ -66,4 +67,5 @@ var All = []entity.Feature{
 	timers.Feature,
 	modes.Feature,
 	accounts.Feature,
+	nearby.Feature,
 }

@@ -40,6 +40,9 @@ const (
 	Act_SEE_FOLLOWS    Act = 9  // Who follows them, whom they follow, and how many these are.
 	Act_SEE_BIO        Act = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
 	Act_SEE_NUMBER     Act = 11 // The phone number, if they have put it into their profile.
+	// The area in which they are, while they show themselves to people nearby. Of acquaintances, only those with a direct
+	// conversation count. Whom they leave out, they do not see either.
+	Act_SEE_NEARBY Act = 12
 )
 
 // Enum value maps for Act.
@@ -57,6 +60,7 @@ var (
 		9:  "SEE_FOLLOWS",
 		10: "SEE_BIO",
 		11: "SEE_NUMBER",
+		12: "SEE_NEARBY",
 	}
 	Act_value = map[string]int32{
 		"ACT_UNSPECIFIED": 0,
@@ -71,6 +75,7 @@ var (
 		"SEE_FOLLOWS":     9,
 		"SEE_BIO":         10,
 		"SEE_NUMBER":      11,
+		"SEE_NEARBY":      12,
 	}
 )
 
@@ -570,7 +575,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
-	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xc5\x01\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xd5\x01\n" +
 	"\x03Act\x12\x13\n" +
 	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -589,7 +594,9 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\aSEE_BIO\x10\n" +
 	"\x12\x0e\n" +
 	"\n" +
-	"SEE_NUMBER\x10\v*j\n" +
+	"SEE_NUMBER\x10\v\x12\x0e\n" +
+	"\n" +
+	"SEE_NEARBY\x10\f*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +

@@ -35,6 +35,8 @@ const (
 	// A name that is independent of the user who has it: a username, or a device that several
 	// users may have.
 	Kind_NAME Kind = 4
+	// A district of the map, which knows who is shown there.
+	Kind_CELL Kind = 5
 )
 
 // Enum value maps for Kind.
@@ -45,6 +47,7 @@ var (
 		2: "CONVERSATION",
 		3: "OUTSIDE",
 		4: "NAME",
+		5: "CELL",
 	}
 	Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -52,6 +55,7 @@ var (
 		"CONVERSATION":     2,
 		"OUTSIDE":          3,
 		"NAME":             4,
+		"CELL":             5,
 	}
 )
 
@@ -424,7 +428,10 @@ type Op struct {
 	AsUser Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
 	// A small request makes the method fetch up to so much data. While it runs, that counts against the
 	// memory of its caller, so that only a few run before their cost is known.
-	BorrowsKib    uint32 `protobuf:"varint,16,opt,name=borrows_kib,json=borrowsKib,proto3" json:"borrows_kib,omitempty"`
+	BorrowsKib uint32 `protobuf:"varint,16,opt,name=borrows_kib,json=borrowsKib,proto3" json:"borrows_kib,omitempty"`
+	// The command has no request_id, because its request could be guessed from the hash that is kept to
+	// recognise a retry. It must do no harm to run it twice.
+	Unnoted       bool `protobuf:"varint,17,opt,name=unnoted,proto3" json:"unnoted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -569,6 +576,13 @@ func (x *Op) GetBorrowsKib() uint32 {
 		return x.BorrowsKib
 	}
 	return 0
+}
+
+func (x *Op) GetUnnoted() bool {
+	if x != nil {
+		return x.Unnoted
+	}
+	return false
 }
 
 type EventType struct {
@@ -878,7 +892,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x98\x04\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb2\x04\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -897,7 +911,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\tas_tenant\x18\x0e \x01(\x0e2\x11.kith.v1.Op.ScopeR\basTenant\x12*\n" +
 	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\x12\x1f\n" +
 	"\vborrows_kib\x18\x10 \x01(\rR\n" +
-	"borrowsKib\"e\n" +
+	"borrowsKib\x12\x18\n" +
+	"\aunnoted\x18\x11 \x01(\bR\aunnoted\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +
@@ -946,13 +961,14 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\vWITH_ENTITY\x10\x01\x12\x10\n" +
 	"\fWITH_MESSAGE\x10\x02\x12\x0e\n" +
 	"\n" +
-	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05*O\n" +
+	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05*Y\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04USER\x10\x01\x12\x10\n" +
 	"\fCONVERSATION\x10\x02\x12\v\n" +
 	"\aOUTSIDE\x10\x03\x12\b\n" +
-	"\x04NAME\x10\x04*C\n" +
+	"\x04NAME\x10\x04\x12\b\n" +
+	"\x04CELL\x10\x05*C\n" +
 	"\x05Class\x12\x15\n" +
 	"\x11CLASS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aHISTORY\x10\x01\x12\n" +

@@ -40,6 +40,7 @@ func (m *Op) CloneVT() *Op {
 	r.AsTenant = m.AsTenant
 	r.AsUser = m.AsUser
 	r.BorrowsKib = m.BorrowsKib
+	r.Unnoted = m.Unnoted
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -135,6 +136,18 @@ func (m *Op) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Unnoted {
+		i--
+		if m.Unnoted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x88
 	}
 	if m.BorrowsKib != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.BorrowsKib))
@@ -496,6 +509,9 @@ func (m *Op) SizeVT() (n int) {
 	}
 	if m.BorrowsKib != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.BorrowsKib))
+	}
+	if m.Unnoted {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -945,6 +961,26 @@ func (m *Op) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 17:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Unnoted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Unnoted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -110,6 +110,8 @@ type Server struct {
 	Ahead time.Duration
 	// Restored is when the store was restored, in Unix seconds.
 	Restored int64
+	// Planted is a mistake that its Steps make.
+	Planted entity.Bug
 	// Heard, if it is set, receives every event and every signal.
 	Heard func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
@@ -536,7 +538,7 @@ func (s *Server) once(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 }
 
 func (s *Server) memory(ref entity.Ref) *entity.Memory {
-	return entity.NewMemory(ref, func() (entity.Reader, func()) { return s.rows, func() {} }, entity.NoBug)
+	return entity.NewMemory(ref, func() (entity.Reader, func()) { return s.rows, func() {} }, s.Planted)
 }
 
 // sameRows compares written rows except for ranges. When and what a sweep deletes may depend

@@ -120,7 +120,7 @@ func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience,
 
 func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
 	switch act {
-	case pb.Act_SEE_PROFILE, pb.Act_CREDIT:
+	case pb.Act_SEE_PROFILE, pb.Act_CREDIT, pb.Act_SEE_NEARBY:
 		return pb.Audience_EVERYBODY
 	case pb.Act_SEND_MESSAGE:
 		if !strangersAsk.Of(p) {

@@ -53,6 +53,7 @@ type commandLine struct {
 	Inspections InspectionsCmd `cmd:"" help:"List which operators have looked at people's data, and why."`
 	Clock       ClockCmd       `cmd:"" help:"Show the time that a running server uses, and confirm the machine's clock."`
 	Mark        MarkCmd        `cmd:"" help:"Mark a person as verified, staff, scam or fake on a running server."`
+	Geo         GeoCmd         `cmd:"" help:"Make the map of the areas in which people nearby are shown."`
 	Completion  CompletionCmd  `cmd:"" help:"Print a script that completes commands in a shell."`
 	Complete    CompleteCmd    `cmd:"" name:"__complete" hidden:"" help:"Print completions."`
 	About       VersionCmd     `cmd:"" name:"version" help:"Print the version, the commit and the format of the store."`

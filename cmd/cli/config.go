@@ -188,6 +188,9 @@ type Tenant struct {
 	// policies describes its form. Default: Kith's own text about privacy. It is read at the
 	// start; policy.accept_terms says whether people have to accept it.
 	Terms string `koanf:"terms"`
+	// Areas is a file from `kith geo areas`, with the areas in which people nearby are shown. It is
+	// read at the start. Default: a map that is built in.
+	Areas string `koanf:"areas"`
 	// RunBy says who runs the server and how to reach them, for example "Harbour Club,
 	// help@harbour.example". People see it while they are suspended, frozen or too young.
 	RunBy string `koanf:"run_by"`

@@ -476,7 +476,7 @@ func (c Config) otherFiles() (n int) {
 	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
 }
 
-// policies returns the policy of each tenant, with its terms, and its webhook.
+// policies returns the policy of each tenant, with its terms and its map, and its webhook.
 func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webhook, error) {
 	all, hooks := map[string]*entity.Policy{}, map[string]outbound.Webhook{}
 	for name, t := range c.Tenants {
@@ -484,7 +484,11 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 		if err != nil {
 			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
-		t.Policy.Terms, t.Policy.RunBy = terms, t.RunBy
+		areas, err := readAreas(t.Areas)
+		if err != nil {
+			return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
+		}
+		t.Policy.Terms, t.Policy.RunBy, t.Policy.Areas = terms, t.RunBy, areas
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

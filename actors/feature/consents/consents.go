@@ -29,6 +29,8 @@ func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, e
 	}
 	guardian, _ := user.Guardians.Get(tx)
 	switch {
+	case !p.Offered(tx):
+		return nil, entity.Errorf(entity.Unsupported, "this server does not offer what %q is for", p.Name)
 	case req.Version != p.Version:
 		return nil, entity.Errorf(entity.Conflict, "this text has changed; read the new one before you agree")
 	case user.Consented(tx, p):
@@ -66,6 +68,9 @@ func list(v *entity.View, _ *pb.ListConsentsRequest) (*pb.ListConsentsResponse, 
 	}
 	resp := &pb.ListConsentsResponse{}
 	for _, p := range entity.Purposes() {
+		if !p.Offered(v) && !user.Consented(v, p) { // What they have agreed to, they can withdraw.
+			continue
+		}
 		resp.Consents = append(resp.Consents, &pb.ConsentItem{
 			Purpose: p.Name, About: p.About, Version: p.Version, Given: user.Consented(v, p), At: user.LastConsent(v, p.Name).GetAt(),
 		})

@@ -9,15 +9,8 @@ import (
 	"kith/actors/user"
 )
 
-// names are the rules for entities of usernames, which are not case-sensitive. Their logs are
-// empty.
-var names = entity.KindRules{
-	Number:   func(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID },
-	Reach:    func(*entity.View, entity.Caller) entity.Reach { return entity.Reach{} },
-	Author:   func(entity.Viewer, entity.Caller) uint32 { return 0 },
-	Name:     func(entity.Viewer, uint32) string { return "" },
-	Audience: func(entity.Viewer) *entity.Audience { return &entity.Audience{} },
-}
+// nameNumber returns the number of the entity of a username, which is not case-sensitive.
+func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
 var freeUsernames = entity.NewSwitch("free_usernames", false, entity.Setting[bool]{
 	In: map[string]bool{"easemob": true},

@@ -21,7 +21,7 @@ import (
 var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(change),
 
-	entity.Kind(pb.Kind_NAME, names),
+	entity.Kind(pb.Kind_NAME, entity.WithoutLog(nameNumber)),
 	entity.Command(claim),
 	entity.Command(signUp),
 	entity.Command(drop),

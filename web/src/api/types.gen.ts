@@ -371,6 +371,26 @@ export interface Methods {
    * had blocked the caller before.
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
+  /**
+   * Show makes the caller visible at once, and for some time. It needs their consent to the purpose "nearby"
+   * (Consents.Give), and is not for minors. Call it only when they ask for it: an app that called it at a border
+   * would tell the minute.
+   */
+  'Nearby.Show': [ShowNearbyRequest, ShowNearbyResponse];
+  /**
+   * Move says that the caller is in another cell. Others see that at the caller's next tick. Ticks are 15 minutes
+   * apart between the smallest areas, and up to two hours for districts. Only the device that has called Show may.
+   */
+  'Nearby.Move': [MoveNearbyRequest, MoveNearbyResponse];
+  /** Hide ends it. From its reply on the caller is in nobody's list. */
+  'Nearby.Hide': [HideNearbyRequest, HideNearbyResponse];
+  /** State says whether the caller is shown, and where. */
+  'Nearby.State': [NearbyStateRequest, NearbyStateResponse];
+  /**
+   * Find lists people around the area in which the caller is shown. Two people see each other or neither does: both
+   * must be shown, and both must allow it (SEE_NEARBY).
+   */
+  'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
   /** Open returns the caller's own page, and creates it if it does not exist. */
   'Pages.Open': [OpenPageRequest, OpenPageResponse];
   /** Get returns what the caller is to a person's page. */
@@ -597,6 +617,8 @@ export type Query =
   | 'Groups.Bans'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Nearby.State'
+  | 'Nearby.Find'
   | 'Pages.Get'
   | 'Pages.Requests'
   | 'Pages.Followers'
@@ -675,6 +697,7 @@ export interface Events {
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
   ProtectionChanged: ProtectionChanged;
+  NearbyChanged: NearbyChanged;
   PageOpened: PageOpened;
   FollowersChanged: FollowersChanged;
   Pinned: Pinned;
@@ -1268,7 +1291,12 @@ export type Act =
   /** Until an audience is chosen, those of SEE_PROFILE and its exceptions apply. */
   | 'SEE_BIO'
   /** The phone number, if they have put it into their profile. */
-  | 'SEE_NUMBER';
+  | 'SEE_NUMBER'
+  /**
+   * The area in which they are, while they show themselves to people nearby. Of acquaintances, only those with a direct
+   * conversation count. Whom they leave out, they do not see either.
+   */
+  | 'SEE_NEARBY';
 
 /** An Audience is a set of people. Each one contains those with larger numbers. */
 export type Audience =
@@ -3126,6 +3154,76 @@ export interface ProtectionChanged {
   /** Whether the conversation is protected now. */
   protected?: boolean;
 }
+
+export interface ShowNearbyRequest {
+  /** As H3 libraries write it: "881fb4675bfffff". Empty: the caller is shown already, and only changes for how long. */
+  cell?: string;
+  /** From now on; 0: three hours. */
+  minutes?: number;
+}
+
+export interface ShowNearbyResponse {
+  /** What others can know: an H3 cell, to be drawn for the caller. */
+  area?: string;
+  /** Unix milliseconds. */
+  until?: number;
+}
+
+export interface MoveNearbyRequest {
+  cell?: string;
+}
+
+export interface MoveNearbyResponse {
+  area?: string;
+  /** When others see it, in Unix milliseconds; 0: they do already. */
+  from?: number;
+}
+
+export interface HideNearbyRequest {
+  request_id?: string;
+}
+
+export type HideNearbyResponse = Record<string, never>;
+
+export type NearbyStateRequest = Record<string, never>;
+
+export interface NearbyStateResponse {
+  /** The caller can show themselves: this server has the feature, and they are no minor. */
+  offered?: boolean;
+  /** Empty: they are hidden. */
+  area?: string;
+  /** Unix milliseconds, like next_at. */
+  until?: number;
+  /** This device says where they are. */
+  here?: boolean;
+  /** They have moved, and others see it then. No event says so. */
+  next_at?: number;
+  /** That Show accepts. */
+  most_minutes?: number;
+}
+
+export interface FindNearbyRequest {
+  cursor?: string;
+}
+
+export interface FindNearbyResponse {
+  /**
+   * The nearest first. A later page has people from further out, but may have somebody nearer, too. If people come or
+   * go between two pages, somebody may be in both or in neither.
+   */
+  people?: NearbyPerson[];
+  /** Of the next page; empty: there is none. */
+  cursor?: string;
+}
+
+export interface NearbyPerson {
+  user_id?: string;
+  /** 2, 5, 10, 25 or 50: they are no further away. It depends only on the two areas. */
+  within_km?: number;
+}
+
+/** NearbyChanged says that the user has shown or hidden themselves. It does not say where, because events stay. */
+export type NearbyChanged = Record<string, never>;
 
 export interface OpenPageRequest {
   request_id?: string;

@@ -1,0 +1,174 @@
+package nearby
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo"
+)
+
+var maxFound = entity.NewCount("nearby_people", 200, entity.Setting[int]{Unit: "people", Least: 1, Most: 500,
+	About: "bounds the list of people nearby. 200: nobody reads more."})
+
+const (
+	// pageSize is the number of people in a page.
+	pageSize = 50
+	// maxLookedAt bounds the people whose rows one request asks, whether the caller may see them or not.
+	maxLookedAt = 1000
+)
+
+var standing = entity.TableBy[pb.StandingKey]()
+
+func stand(tx *entity.Tx, req *pb.StandRequest) (*pb.StandResponse, error) {
+	if key := (pb.StandingKey{Area: geo.Area(req.Area).Order(), User: req.User}); req.UserId == "" {
+		standing.Delete(tx, key)
+	} else {
+		standing.Put(tx, key, &pb.Standing{UserId: req.UserId})
+	}
+	return &pb.StandResponse{}, nil
+}
+
+// around goes through the areas in their order. In each it begins at the caller's number, so that a stadium does not
+// show the same hundred to everybody. A larger limit only adds people at the end.
+func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
+	resp, me := &pb.AroundResponse{}, v.Caller().Number
+	full := func() bool { return len(resp.UserIds) >= int(req.Limit) }
+	take := func(area, from, to uint64) {
+		for _, row := range standing.ScanRange(v, pb.StandingKey{Area: area, User: from}, pb.StandingKey{Area: area, User: to}) {
+			if resp.UserIds = append(resp.UserIds, row.UserId); full() {
+				return
+			}
+		}
+	}
+	for next, last := geo.Area(req.Area).Span(); !full(); next++ {
+		if next = firstArea(v, next, last); next == 0 {
+			break
+		}
+		if take(next, me, math.MaxUint64); !full() {
+			take(next, 0, me)
+		}
+	}
+	return resp, nil
+}
+
+// firstArea returns the order of the first area of a span in which somebody stands, or 0.
+func firstArea(v *entity.View, first, last uint64) uint64 {
+	for key := range standing.ScanRange(v, pb.StandingKey{Area: first}, pb.StandingKey{Area: last + 1}) {
+		return key.Area
+	}
+	return 0
+}
+
+// one runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
+func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
+	row := now(v)
+	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !allows(v, v.Caller()) {
+		return &pb.OneNearbyResponse{}, nil
+	}
+	return &pb.OneNearbyResponse{Area: uint64(stored(row.Area))}, nil
+}
+
+func allows(v *entity.View, other entity.Caller) bool {
+	acquainted := user.AudienceOf(v, pb.Act_SEE_NEARBY) == pb.Audience_ACQUAINTED && user.HasDirect(v, other)
+	return user.May(v, user.Other{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
+}
+
+// find has no place in its request: answers depend on the caller's area and the other person's, and on nothing finer.
+func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, error) {
+	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
+		return nil, err
+	}
+	skip, limit, err := entity.Paging(v, req.Cursor, pageSize)
+	row, most := now(v), maxFound.Of(v)
+	switch {
+	case err != nil:
+		return nil, err
+	case row == nil:
+		return nil, entity.Errorf(entity.Denied, "show yourself to see who is nearby")
+	case skip >= uint64(most):
+		return &pb.FindNearbyResponse{}, nil
+	}
+	end := min(int(skip)+limit, most)
+	s := &search{View: v, from: stored(row.Area), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
+	if err := s.run(); err != nil {
+		return nil, err
+	}
+	resp := &pb.FindNearbyResponse{People: s.found[min(int(skip), len(s.found)):min(end, len(s.found))]}
+	if len(s.found) > end && end < most {
+		resp.Cursor = entity.Cursor(uint64(end))
+	}
+	// Among equals the order is fixed and differs for each caller. It has neither place nor time in it.
+	turn := make(map[string]uint64, len(resp.People))
+	for _, p := range resp.People {
+		turn[p.UserId] = entity.UserNumber(v.Self().Tenant, p.UserId) - v.Caller().Number
+	}
+	slices.SortFunc(resp.People, func(a, b *pb.NearbyPerson) int {
+		return cmp.Or(cmp.Compare(a.WithinKm, b.WithinKm), cmp.Compare(turn[a.UserId], turn[b.UserId]))
+	})
+	return resp, nil
+}
+
+// A search finds people in an order that does not depend on how many it wants, so pages fit together. Those whom the
+// caller may not see take no place in it, or the caller could count them.
+type search struct {
+	*entity.View
+	from  geo.Area
+	want  int
+	seen  map[string]bool
+	found []*pb.NearbyPerson
+}
+
+// run looks in the caller's area, and then in ever wider rings, up to their district and its neighbours.
+func (s *search) run() error {
+	if err := s.lookIn(s.from); err != nil {
+		return err
+	}
+	for res := min(s.from.Res(), geo.Finest-1); res >= geo.Coarsest; res-- {
+		for _, area := range s.from.In(res).Around() {
+			if err := s.lookIn(area); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// done leaves half of the queries of a request for the districts.
+func (s *search) done() bool {
+	return len(s.found) >= s.want || len(s.seen) > min(maxLookedAt, entity.QueryAsks.Of(s)/2)
+}
+
+func (s *search) lookIn(area geo.Area) error {
+	for limit := len(s.seen) + s.want - len(s.found); !s.done(); limit *= 2 {
+		there, err := entity.Ask[*pb.AroundResponse](s, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: uint32(limit)})
+		if err != nil {
+			return err
+		}
+		for _, id := range there.UserIds {
+			if !s.seen[id] && !s.done() {
+				s.lookAt(id)
+			}
+		}
+		if len(there.UserIds) < limit {
+			break
+		}
+	}
+	return nil
+}
+
+// lookAt leaves out somebody whose rows are damaged: an error would say that they are here.
+func (s *search) lookAt(id string) {
+	s.seen[id] = true
+	if !allows(s.View, user.PersonOf(s, id)) {
+		return
+	}
+	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id}); said.GetArea() != 0 {
+		if km, near := geo.Within(s.from, geo.Area(said.Area)); near {
+			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km})
+		}
+	}
+}

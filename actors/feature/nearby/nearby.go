@@ -1,0 +1,265 @@
+// Package nearby shows people to each other who are in the same part of the map, and tells nobody more than the
+// area that somebody is in. Whoever has enough accounts can list everybody's area; nothing here tries to stop that,
+// and everything makes it all that they get. attack_test.go in package feature plays them.
+//
+// The user's own row says where they are shown (nearby.go). A district knows who may be there, and each answer asks
+// the rows of these people (find.go).
+package nearby
+
+import (
+	"cmp"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo"
+)
+
+// Feature is people nearby.
+var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
+	entity.Command(show),
+	entity.Command(move),
+	entity.Command(hide),
+	entity.Command(settle),
+	entity.Query(state),
+	entity.After(withdrawn),
+	entity.After(signedOut),
+	entity.After(ageChanged),
+	entity.After(ends[*pb.UserRestricted]),
+	entity.After(ends[*pb.AccountErased]),
+
+	entity.Kind(pb.Kind_CELL, entity.WithoutLog(nil)),
+	entity.Command(stand),
+	entity.Query(around),
+	entity.Query(one),
+	entity.Query(find),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}},
+}}
+
+var (
+	offered = entity.NewSwitch("nearby", false, entity.Setting[bool]{
+		In:    map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
+		About: "lets adults show themselves to people nearby, who then know in which area they are."})
+	longest = entity.NewSpan("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Least: 30 * time.Minute, Most: 24 * time.Hour,
+		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
+	maxShows = entity.NewCount("nearby_shows_per_day", 24, entity.Setting[int]{Unit: "times", Least: 1, Most: 1000,
+		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
+
+	purpose = entity.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", offered)
+)
+
+const (
+	// tick is how often others can see a change between the smallest areas: a walker crosses one in that time. It
+	// doubles with each size. It is no setting, because a tenant must not weaken the promise.
+	tick = 15 * time.Minute
+	// usualTime is how long somebody is shown who does not say.
+	usualTime = 3 * time.Hour
+)
+
+var (
+	shown = entity.OneRow[pb.Shown]()
+	shows = entity.OneRow[pb.Shows]()
+)
+
+func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, error) {
+	if err := cmp.Or(user.Claim(tx, tx.Caller().User), requireAllowed(tx)); err != nil {
+		return nil, err
+	}
+	most := longest.Of(tx)
+	if int64(req.Minutes) > int64(most/time.Minute) {
+		return nil, entity.Errorf(entity.TooLarge, "you can show yourself for at most %d minutes at a time", most/time.Minute)
+	}
+	row := now(tx)
+	if row == nil || req.Cell != "" {
+		area, err := areaOf(tx, req.Cell)
+		if err := cmp.Or(err, countShow(tx)); err != nil {
+			return nil, err
+		}
+		row = &pb.Shown{Area: area.String(), Device: tx.Caller().Device}
+	}
+	row.Until = tx.Now().Add(cmp.Or(time.Duration(req.Minutes)*time.Minute, min(usualTime, most))).UnixMilli()
+	keep(tx, row)
+	tx.Emit(&pb.NearbyChanged{})
+	return &pb.ShowNearbyResponse{Area: row.Area, Until: row.Until}, nil
+}
+
+// requireAllowed returns an error if the user cannot be shown.
+func requireAllowed(v entity.Viewer) error {
+	switch first := user.Required(v); {
+	case !offered.Of(v):
+		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
+	case user.Minor(v):
+		return entity.Errorf(entity.Denied, "people nearby are only for adults")
+	case first != "":
+		return entity.Errorf(entity.Denied, "%s", first)
+	case !user.Consented(v, purpose):
+		return entity.Errorf(entity.Denied, "agree first that your area is shown to people nearby (Consents.Give)")
+	}
+	return nil
+}
+
+// areaOf returns the area that others are told for a cell. No error repeats the cell: errors are logged.
+func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
+	cell, ok := geo.Parse(text)
+	switch own, _ := tx.Policy().Areas.(*geo.Map); {
+	case !ok:
+		return 0, entity.Errorf(entity.Invalid, "cell must be an H3 cell of resolution %d to %d", geo.Coarsest, geo.Finest)
+	case tx.Planted(entity.CellShown):
+		return cell, nil
+	case own != nil:
+		return own.Shown(cell), nil
+	}
+	return geo.World().Shown(cell), nil
+}
+
+func countShow(tx *entity.Tx) error {
+	ration, row := user.Ration(maxShows.Of(tx)), shows.Edit(tx)
+	if ration.UsedUp(tx.Now(), row.CountsUntil) {
+		return entity.Errorf(entity.TooLarge, "you can show yourself at most %d times a day", ration)
+	}
+	row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
+	shows.Put(tx, row)
+	return nil
+}
+
+func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	row := now(tx)
+	to, err := areaOf(tx, req.Cell)
+	switch {
+	case err != nil:
+		return nil, err
+	case row == nil:
+		return nil, entity.Errorf(entity.NotFound, "you are not shown to people nearby")
+	case row.Device != tx.Caller().Device:
+		return nil, entity.Errorf(entity.Denied, "another of your devices says where you are")
+	case to.String() == cmp.Or(row.NextArea, row.Area): // Nothing changes, so nothing is written.
+	case to.String() == row.Area:
+		row.NextArea, row.NextAt = "", 0
+		keep(tx, row)
+	default:
+		row.NextArea, row.NextAt = to.String(), nextTick(tx, stored(row.Area), to).UnixMilli()
+		keep(tx, row)
+	}
+	return &pb.MoveNearbyResponse{Area: to.String(), From: row.NextAt}, nil
+}
+
+// nextTick depends on the user and on the two areas, and not on when they went from one to the other. Each user
+// has a phase of their own, so that the world does not move at once.
+func nextTick(tx *entity.Tx, from, to geo.Area) time.Time {
+	if tx.Planted(entity.MoveShownAtOnce) {
+		return tx.Now()
+	}
+	every := int64(tick/time.Second) << (geo.Finest - min(from.Res(), to.Res()))
+	phase := int64(tx.Self().ID) % every
+	return time.Unix((tx.Now().Unix()-phase)/every*every+every+phase, 0)
+}
+
+func hide(tx *entity.Tx, _ *pb.HideNearbyRequest) (*pb.HideNearbyResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	end(tx)
+	return &pb.HideNearbyResponse{}, nil
+}
+
+// settle may run early.
+func settle(tx *entity.Tx, _ *pb.SettleNearbyRequest) (*pb.SettleNearbyResponse, error) {
+	if row := now(tx); row != nil {
+		keep(tx, row)
+	} else {
+		end(tx)
+	}
+	return &pb.SettleNearbyResponse{}, nil
+}
+
+func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	if !offered.Of(v) || user.Minor(v) {
+		return &pb.NearbyStateResponse{}, nil
+	}
+	row := now(v)
+	return &pb.NearbyStateResponse{
+		Offered: true, Area: row.GetArea(), Until: row.GetUntil(), Here: row != nil && row.Device == v.Caller().Device, NextAt: row.GetNextAt(),
+		MostMinutes: uint32(longest.Of(v) / time.Minute),
+	}, nil
+}
+
+// now returns a copy of the user's row as it is if no timer is late, or nil if they are hidden. A row that would last
+// longer than any may was written by a clock that was ahead, or under another policy.
+func now(v entity.Viewer) *pb.Shown {
+	row, ok := shown.Get(v)
+	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > longest.Of(v)+tick || !offered.Of(v) {
+		return nil
+	}
+	if row.NextArea != "" && row.NextAt <= v.Now().UnixMilli() {
+		return &pb.Shown{Area: row.NextArea, Until: row.Until, Device: row.Device}
+	}
+	return row.CloneVT()
+}
+
+// keep stores the user's row, tells the districts if its area is new, and sets the timer.
+func keep(tx *entity.Tx, row *pb.Shown) {
+	if old, was := shown.Get(tx); old.GetArea() != row.Area {
+		if was {
+			tellDistrict(tx, old.Area, "")
+		}
+		tellDistrict(tx, row.Area, user.Accounts.Edit(tx).UserId)
+	}
+	shown.Put(tx, row)
+	tx.TellAt(nil, time.UnixMilli(min(cmp.Or(row.NextAt, row.Until), row.Until)), &pb.SettleNearbyRequest{})
+}
+
+// end hides the user. No trace leads to the district, because traces would be a trail: it is told now or never.
+func end(tx *entity.Tx) {
+	if row, ok := shown.Get(tx); ok {
+		tellDistrict(tx, row.Area, "")
+		shown.Delete(tx)
+		tx.CancelTold(nil, &pb.SettleNearbyRequest{})
+		tx.Emit(&pb.NearbyChanged{})
+	}
+}
+
+func tellDistrict(tx *entity.Tx, text, userID string) {
+	area := stored(text)
+	tx.Tell(entity.Cell(tx.Self().Tenant, area.District()), &pb.StandRequest{Area: uint64(area), User: tx.Self().ID, UserId: userID})
+}
+
+// stored returns the area of a row. It is text there, so that people can use the copy of their data.
+func stored(text string) geo.Area {
+	area, _ := geo.Parse(text)
+	return area
+}
+
+func ends[E entity.Message](tx *entity.Tx, _ E) error {
+	end(tx)
+	return nil
+}
+
+func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+	if said.Purpose == purpose.Name {
+		end(tx)
+	}
+	return nil
+}
+
+// signedOut hides a user whose device can no longer say where they are. It may have been a thief's.
+func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+	if row, ok := shown.Get(tx); ok && (row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId) {
+		end(tx)
+	}
+	return nil
+}
+
+func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if user.Minor(tx) {
+		end(tx)
+	}
+	return nil
+}
