@@ -247,7 +247,7 @@ func (x *FormerItem) GetSecondPassword() bool {
 }
 
 // A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
-// can change a credential or delete the account. Warn of it on all other devices.
+// can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
 type TakeBackItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
@@ -1055,7 +1055,8 @@ type RecognizeDeviceRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	DeviceId  string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
 	// It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-	// credentials that they have added are removed, except a second password and the last way to sign in.
+	// credentials that they have added are removed, except a second password, the last way to sign in, and those of a
+	// device that was recognized before, or let in by a link.
 	Stranger      bool `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

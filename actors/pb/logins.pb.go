@@ -1116,7 +1116,7 @@ type LookAtLoginResponse struct {
 	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
 	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
-	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it can undo its change.
+	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it is still the anchor.
 	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2318,6 +2318,102 @@ func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
+type UsesNumberRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsesNumberRequest) Reset() {
+	*x = UsesNumberRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsesNumberRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsesNumberRequest) ProtoMessage() {}
+
+func (x *UsesNumberRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsesNumberRequest.ProtoReflect.Descriptor instead.
+func (*UsesNumberRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *UsesNumberRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *UsesNumberRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type UsesNumberResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsesNumberResponse) Reset() {
+	*x = UsesNumberResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsesNumberResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsesNumberResponse) ProtoMessage() {}
+
+func (x *UsesNumberResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsesNumberResponse.ProtoReflect.Descriptor instead.
+func (*UsesNumberResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *UsesNumberResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 type EndTakeBackRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2326,7 +2422,7 @@ type EndTakeBackRequest struct {
 
 func (x *EndTakeBackRequest) Reset() {
 	*x = EndTakeBackRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2434,7 @@ func (x *EndTakeBackRequest) String() string {
 func (*EndTakeBackRequest) ProtoMessage() {}
 
 func (x *EndTakeBackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2447,7 @@ func (x *EndTakeBackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTakeBackRequest.ProtoReflect.Descriptor instead.
 func (*EndTakeBackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
 }
 
 type EndTakeBackResponse struct {
@@ -2362,7 +2458,7 @@ type EndTakeBackResponse struct {
 
 func (x *EndTakeBackResponse) Reset() {
 	*x = EndTakeBackResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2374,7 +2470,7 @@ func (x *EndTakeBackResponse) String() string {
 func (*EndTakeBackResponse) ProtoMessage() {}
 
 func (x *EndTakeBackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2387,7 +2483,7 @@ func (x *EndTakeBackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTakeBackResponse.ProtoReflect.Descriptor instead.
 func (*EndTakeBackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
 type ObjectToTakeBackRequest struct {
@@ -2399,7 +2495,7 @@ type ObjectToTakeBackRequest struct {
 
 func (x *ObjectToTakeBackRequest) Reset() {
 	*x = ObjectToTakeBackRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2411,7 +2507,7 @@ func (x *ObjectToTakeBackRequest) String() string {
 func (*ObjectToTakeBackRequest) ProtoMessage() {}
 
 func (x *ObjectToTakeBackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2424,7 +2520,7 @@ func (x *ObjectToTakeBackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectToTakeBackRequest.ProtoReflect.Descriptor instead.
 func (*ObjectToTakeBackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ObjectToTakeBackRequest) GetProved() *Proved {
@@ -2442,7 +2538,7 @@ type ObjectToTakeBackResponse struct {
 
 func (x *ObjectToTakeBackResponse) Reset() {
 	*x = ObjectToTakeBackResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2550,7 @@ func (x *ObjectToTakeBackResponse) String() string {
 func (*ObjectToTakeBackResponse) ProtoMessage() {}
 
 func (x *ObjectToTakeBackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2563,7 @@ func (x *ObjectToTakeBackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectToTakeBackResponse.ProtoReflect.Descriptor instead.
 func (*ObjectToTakeBackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
 // Attempts are the latest attempts to sign in with a name, whether it has an account or not.
@@ -2481,7 +2577,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2589,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2602,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2534,7 +2630,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2642,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2655,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2589,7 +2685,7 @@ type FormerHolder struct {
 
 func (x *FormerHolder) Reset() {
 	*x = FormerHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2697,7 @@ func (x *FormerHolder) String() string {
 func (*FormerHolder) ProtoMessage() {}
 
 func (x *FormerHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2710,7 @@ func (x *FormerHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
 func (*FormerHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FormerHolder) GetUserId() string {
@@ -2649,7 +2745,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2757,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2770,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -2712,7 +2808,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2820,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2833,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2830,13 +2926,14 @@ type TakeBack struct {
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // The anchor.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                // The end of the wait, in Unix milliseconds.
 	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`         // That stays signed in.
+	Unlocks       bool                   `protobuf:"varint,4,opt,name=unlocks,proto3" json:"unlocks,omitempty"`      // The second password was new, and goes, too.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TakeBack) Reset() {
 	*x = TakeBack{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2945,7 @@ func (x *TakeBack) String() string {
 func (*TakeBack) ProtoMessage() {}
 
 func (x *TakeBack) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2958,7 @@ func (x *TakeBack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBack.ProtoReflect.Descriptor instead.
 func (*TakeBack) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TakeBack) GetCredential() *Credential {
@@ -2885,6 +2982,13 @@ func (x *TakeBack) GetDevice() string {
 	return ""
 }
 
+func (x *TakeBack) GetUnlocks() bool {
+	if x != nil {
+		return x.Unlocks
+	}
+	return false
+}
+
 // A UsedProof cannot be used again.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2896,7 +3000,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2908,7 +3012,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2921,7 +3025,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -2938,14 +3042,12 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
-// A FormerName is an anchor that was replaced or removed, or that a new second password has made useless.
-// Its key is the id of the credential.
+// A FormerName is an anchor that was replaced or removed. Its key is the id of the credential.
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like the others.
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                 // It can undo the change.
-	Guarded       bool                   `protobuf:"varint,5,opt,name=guarded,proto3" json:"guarded,omitempty"`             // There was a second password that it could not undo.
 	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`  // The device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2953,7 +3055,7 @@ type FormerName struct {
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3067,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3080,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -3002,13 +3104,6 @@ func (x *FormerName) GetUntil() int64 {
 	return 0
 }
 
-func (x *FormerName) GetGuarded() bool {
-	if x != nil {
-		return x.Guarded
-	}
-	return false
-}
-
 func (x *FormerName) GetLeftBy() string {
 	if x != nil {
 		return x.LeftBy
@@ -3020,14 +3115,13 @@ func (x *FormerName) GetLeftBy() string {
 type NewNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // added_at is the end of the wait, and added_by the device that has asked.
-	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`     // As in HoldNameRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3133,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3146,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -3060,13 +3154,6 @@ func (x *NewNumber) GetCredential() *Credential {
 		return x.Credential
 	}
 	return nil
-}
-
-func (x *NewNumber) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
 }
 
 type Attempts_Attempt struct {
@@ -3084,7 +3171,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3183,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3196,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -3313,7 +3400,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0fEndResetRequest\"\x12\n" +
 	"\x10EndResetResponse\"\x16\n" +
 	"\x14TakeNewNumberRequest\"\x17\n" +
-	"\x15TakeNewNumberResponse\"\x14\n" +
+	"\x15TakeNewNumberResponse\"@\n" +
+	"\x11UsesNumberRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"&\n" +
+	"\x12UsesNumberResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x14\n" +
 	"\x12EndTakeBackRequest\"\x15\n" +
 	"\x13EndTakeBackResponse\"B\n" +
 	"\x17ObjectToTakeBackRequest\x12'\n" +
@@ -3358,30 +3450,29 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xd7\x01\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xf1\x01\n" +
 	"\bTakeBack\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\x06device\x18\x03 \x01(\tB\x04\xb0\xb5\x18\x01R\x06device:h\x9a\xb5\x18d\b\x9b\x02\x1aOto give them their account back although somebody else has one of their devices*\bsecurity0\x01@\x01X\x01\"\x84\x01\n" +
+	"\x06device\x18\x03 \x01(\tB\x04\xb0\xb5\x18\x01R\x06device\x12\x18\n" +
+	"\aunlocks\x18\x04 \x01(\bR\aunlocks:h\x9a\xb5\x18d\b\x9b\x02\x1aOto give them their account back although somebody else has one of their devices*\bsecurity0\x01@\x01X\x01\"\x84\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\xb4\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\x9a\x02\n" +
 	"\n" +
 	"FormerName\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x17\n" +
 	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1e\n" +
-	"\aguarded\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\aguarded\x12\x1d\n" +
-	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05J\x04\b\a\x10\b\"\xba\x01\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1d\n" +
+	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05J\x04\b\x05\x10\x06J\x04\b\a\x10\b\"\x9e\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential\x12 \n" +
-	"\breplaces\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\breplaces:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x012\xb7\x0e\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\x96\x0f\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -3410,7 +3501,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\rTakeNewNumber\x12\x1d.kith.v1.TakeNewNumberRequest\x1a\x1e.kith.v1.TakeNewNumberResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12]\n" +
+	"\n" +
+	"UsesNumber\x12\x1a.kith.v1.UsesNumberRequest\x1a\x1b.kith.v1.UsesNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\vEndTakeBack\x12\x1b.kith.v1.EndTakeBackRequest\x1a\x1c.kith.v1.EndTakeBackResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12e\n" +
 	"\x10ObjectToTakeBack\x12 .kith.v1.ObjectToTakeBackRequest\x1a!.kith.v1.ObjectToTakeBackResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
@@ -3428,7 +3521,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                  // 0: kith.v1.Ticket.Use
 	(*Proved)(nil),                   // 1: kith.v1.Proved
@@ -3474,48 +3567,50 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*EndResetResponse)(nil),         // 41: kith.v1.EndResetResponse
 	(*TakeNewNumberRequest)(nil),     // 42: kith.v1.TakeNewNumberRequest
 	(*TakeNewNumberResponse)(nil),    // 43: kith.v1.TakeNewNumberResponse
-	(*EndTakeBackRequest)(nil),       // 44: kith.v1.EndTakeBackRequest
-	(*EndTakeBackResponse)(nil),      // 45: kith.v1.EndTakeBackResponse
-	(*ObjectToTakeBackRequest)(nil),  // 46: kith.v1.ObjectToTakeBackRequest
-	(*ObjectToTakeBackResponse)(nil), // 47: kith.v1.ObjectToTakeBackResponse
-	(*Attempts)(nil),                 // 48: kith.v1.Attempts
-	(*CredentialHolder)(nil),         // 49: kith.v1.CredentialHolder
-	(*FormerHolder)(nil),             // 50: kith.v1.FormerHolder
-	(*BarredName)(nil),               // 51: kith.v1.BarredName
-	(*KnownDevice)(nil),              // 52: kith.v1.KnownDevice
-	(*TakeBack)(nil),                 // 53: kith.v1.TakeBack
-	(*UsedProof)(nil),                // 54: kith.v1.UsedProof
-	(*FormerName)(nil),               // 55: kith.v1.FormerName
-	(*NewNumber)(nil),                // 56: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),         // 57: kith.v1.Attempts.Attempt
-	(*Credential)(nil),               // 58: kith.v1.Credential
-	(Credential_Way)(0),              // 59: kith.v1.Credential.Way
-	(*SecondFactor)(nil),             // 60: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),            // 61: kith.v1.SecurityEntry
+	(*UsesNumberRequest)(nil),        // 44: kith.v1.UsesNumberRequest
+	(*UsesNumberResponse)(nil),       // 45: kith.v1.UsesNumberResponse
+	(*EndTakeBackRequest)(nil),       // 46: kith.v1.EndTakeBackRequest
+	(*EndTakeBackResponse)(nil),      // 47: kith.v1.EndTakeBackResponse
+	(*ObjectToTakeBackRequest)(nil),  // 48: kith.v1.ObjectToTakeBackRequest
+	(*ObjectToTakeBackResponse)(nil), // 49: kith.v1.ObjectToTakeBackResponse
+	(*Attempts)(nil),                 // 50: kith.v1.Attempts
+	(*CredentialHolder)(nil),         // 51: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),             // 52: kith.v1.FormerHolder
+	(*BarredName)(nil),               // 53: kith.v1.BarredName
+	(*KnownDevice)(nil),              // 54: kith.v1.KnownDevice
+	(*TakeBack)(nil),                 // 55: kith.v1.TakeBack
+	(*UsedProof)(nil),                // 56: kith.v1.UsedProof
+	(*FormerName)(nil),               // 57: kith.v1.FormerName
+	(*NewNumber)(nil),                // 58: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),         // 59: kith.v1.Attempts.Attempt
+	(*Credential)(nil),               // 60: kith.v1.Credential
+	(Credential_Way)(0),              // 61: kith.v1.Credential.Way
+	(*SecondFactor)(nil),             // 62: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),            // 63: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	58, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	60, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	59, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	58, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	55, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
-	58, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	61, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
+	60, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
+	57, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
+	60, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 7: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
 	1,  // 8: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
 	24, // 9: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	60, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
+	62, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
 	1,  // 12: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
 	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
 	1,  // 14: kith.v1.ObjectToTakeBackRequest.proved:type_name -> kith.v1.Proved
-	57, // 15: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	61, // 16: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	59, // 15: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	63, // 16: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	24, // 17: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	61, // 18: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	58, // 19: kith.v1.TakeBack.credential:type_name -> kith.v1.Credential
-	58, // 20: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
-	58, // 21: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	63, // 18: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	60, // 19: kith.v1.TakeBack.credential:type_name -> kith.v1.Credential
+	60, // 20: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	60, // 21: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
 	3,  // 22: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 23: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 24: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
@@ -3536,32 +3631,34 @@ var file_actors_feature_signin_logins_proto_depIdxs = []int32{
 	38, // 39: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
 	40, // 40: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
 	42, // 41: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
-	44, // 42: kith.v1.Logins.EndTakeBack:input_type -> kith.v1.EndTakeBackRequest
-	46, // 43: kith.v1.Logins.ObjectToTakeBack:input_type -> kith.v1.ObjectToTakeBackRequest
-	4,  // 44: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 45: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 46: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 47: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 48: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
-	14, // 49: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 50: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
-	18, // 51: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	20, // 52: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
-	22, // 53: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	25, // 54: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
-	27, // 55: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	29, // 56: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	31, // 57: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	33, // 58: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
-	35, // 59: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	37, // 60: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	39, // 61: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	41, // 62: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	43, // 63: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
-	45, // 64: kith.v1.Logins.EndTakeBack:output_type -> kith.v1.EndTakeBackResponse
-	47, // 65: kith.v1.Logins.ObjectToTakeBack:output_type -> kith.v1.ObjectToTakeBackResponse
-	44, // [44:66] is the sub-list for method output_type
-	22, // [22:44] is the sub-list for method input_type
+	44, // 42: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
+	46, // 43: kith.v1.Logins.EndTakeBack:input_type -> kith.v1.EndTakeBackRequest
+	48, // 44: kith.v1.Logins.ObjectToTakeBack:input_type -> kith.v1.ObjectToTakeBackRequest
+	4,  // 45: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 46: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 47: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 48: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 49: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	14, // 50: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 51: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
+	18, // 52: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	20, // 53: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	22, // 54: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	25, // 55: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	27, // 56: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	29, // 57: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	31, // 58: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
+	33, // 59: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	35, // 60: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	37, // 61: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	39, // 62: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	41, // 63: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	43, // 64: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	45, // 65: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
+	47, // 66: kith.v1.Logins.EndTakeBack:output_type -> kith.v1.EndTakeBackResponse
+	49, // 67: kith.v1.Logins.ObjectToTakeBack:output_type -> kith.v1.ObjectToTakeBackResponse
+	45, // [45:68] is the sub-list for method output_type
+	22, // [22:45] is the sub-list for method input_type
 	22, // [22:22] is the sub-list for extension type_name
 	22, // [22:22] is the sub-list for extension extendee
 	0,  // [0:22] is the sub-list for field type_name
@@ -3581,7 +3678,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   57,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -279,6 +279,7 @@ func (m *PersonStandingResponse) CloneVT() *PersonStandingResponse {
 	r.Suspended = m.Suspended
 	r.Minor = m.Minor
 	r.Knows = m.Knows
+	r.TakenBackAt = m.TakenBackAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1045,6 +1046,11 @@ func (m *PersonStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.TakenBackAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakenBackAt))
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Knows {
 		i--
 		if m.Knows {
@@ -1379,6 +1385,9 @@ func (m *PersonStandingResponse) SizeVT() (n int) {
 	}
 	if m.Knows {
 		n += 2
+	}
+	if m.TakenBackAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakenBackAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3210,6 +3219,25 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Knows = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackAt", wireType)
+			}
+			m.TakenBackAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TakenBackAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

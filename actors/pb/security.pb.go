@@ -104,7 +104,6 @@ const (
 	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // detail: the reason.
 	SecurityEntry_REINSTATED          SecurityEntry_What = 11
 	SecurityEntry_CREDENTIAL_REPLACED SecurityEntry_What = 12
-	SecurityEntry_CHANGE_UNDONE       SecurityEntry_What = 13 // A former anchor has come back. detail: its label.
 	SecurityEntry_TAKE_BACK_BEGUN     SecurityEntry_What = 14 // It has to wait.
 	SecurityEntry_TAKE_BACK_STOPPED   SecurityEntry_What = 15
 	SecurityEntry_TAKEN_BACK          SecurityEntry_What = 16
@@ -127,7 +126,6 @@ var (
 		10: "SUSPENDED",
 		11: "REINSTATED",
 		12: "CREDENTIAL_REPLACED",
-		13: "CHANGE_UNDONE",
 		14: "TAKE_BACK_BEGUN",
 		15: "TAKE_BACK_STOPPED",
 		16: "TAKEN_BACK",
@@ -147,7 +145,6 @@ var (
 		"SUSPENDED":           10,
 		"REINSTATED":          11,
 		"CREDENTIAL_REPLACED": 12,
-		"CHANGE_UNDONE":       13,
 		"TAKE_BACK_BEGUN":     14,
 		"TAKE_BACK_STOPPED":   15,
 		"TAKEN_BACK":          16,
@@ -365,9 +362,13 @@ type OwnCredentials struct {
 	NumberOnly bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
 	SignedIn   bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
 	// When they have removed their phone number without a code for it, in Unix milliseconds.
-	NumberRemovedAt int64 `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	NumberRemovedAt   int64  `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
+	LockedAt          int64  `protobuf:"varint,7,opt,name=locked_at,json=lockedAt,proto3" json:"locked_at,omitempty"` // When a second password came where there was none, in Unix milliseconds like the others.
+	LockedBy          string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device.
+	TakenBackAt       int64  `protobuf:"varint,9,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"`
+	TakeBackStoppedAt int64  `protobuf:"varint,10,opt,name=take_back_stopped_at,json=takeBackStoppedAt,proto3" json:"take_back_stopped_at,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *OwnCredentials) Reset() {
@@ -438,6 +439,34 @@ func (x *OwnCredentials) GetSignedIn() bool {
 func (x *OwnCredentials) GetNumberRemovedAt() int64 {
 	if x != nil {
 		return x.NumberRemovedAt
+	}
+	return 0
+}
+
+func (x *OwnCredentials) GetLockedAt() int64 {
+	if x != nil {
+		return x.LockedAt
+	}
+	return 0
+}
+
+func (x *OwnCredentials) GetLockedBy() string {
+	if x != nil {
+		return x.LockedBy
+	}
+	return ""
+}
+
+func (x *OwnCredentials) GetTakenBackAt() int64 {
+	if x != nil {
+		return x.TakenBackAt
+	}
+	return 0
+}
+
+func (x *OwnCredentials) GetTakeBackStoppedAt() int64 {
+	if x != nil {
+		return x.TakeBackStoppedAt
 	}
 	return 0
 }
@@ -568,7 +597,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\xca\x02\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xdf\x03\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
@@ -576,7 +605,12 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\vnumber_only\x18\x04 \x01(\bR\n" +
 	"numberOnly\x12\x1b\n" +
 	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn\x12*\n" +
-	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x96\a\n" +
+	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt\x12\x1b\n" +
+	"\tlocked_at\x18\a \x01(\x03R\blockedAt\x12!\n" +
+	"\tlocked_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\blockedBy\x12\"\n" +
+	"\rtaken_back_at\x18\t \x01(\x03R\vtakenBackAt\x12/\n" +
+	"\x14take_back_stopped_at\x18\n" +
+	" \x01(\x03R\x11takeBackStoppedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x89\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -586,7 +620,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xde\x02\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xd1\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -603,13 +637,12 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x12\x0e\n" +
 	"\n" +
 	"REINSTATED\x10\v\x12\x17\n" +
-	"\x13CREDENTIAL_REPLACED\x10\f\x12\x11\n" +
-	"\rCHANGE_UNDONE\x10\r\x12\x13\n" +
+	"\x13CREDENTIAL_REPLACED\x10\f\x12\x13\n" +
 	"\x0fTAKE_BACK_BEGUN\x10\x0e\x12\x15\n" +
 	"\x11TAKE_BACK_STOPPED\x10\x0f\x12\x0e\n" +
 	"\n" +
 	"TAKEN_BACK\x10\x10\x12\x11\n" +
-	"\rAGE_CORRECTED\x10\x14\"\xba\x01\n" +
+	"\rAGE_CORRECTED\x10\x14\"\x04\b\r\x10\r\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

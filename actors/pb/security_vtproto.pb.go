@@ -53,6 +53,10 @@ func (m *OwnCredentials) CloneVT() *OwnCredentials {
 	r.NumberOnly = m.NumberOnly
 	r.SignedIn = m.SignedIn
 	r.NumberRemovedAt = m.NumberRemovedAt
+	r.LockedAt = m.LockedAt
+	r.LockedBy = m.LockedBy
+	r.TakenBackAt = m.TakenBackAt
+	r.TakeBackStoppedAt = m.TakeBackStoppedAt
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -209,6 +213,28 @@ func (m *OwnCredentials) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.TakeBackStoppedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakeBackStoppedAt))
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.TakenBackAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakenBackAt))
+		i--
+		dAtA[i] = 0x48
+	}
+	if len(m.LockedBy) > 0 {
+		i -= len(m.LockedBy)
+		copy(dAtA[i:], m.LockedBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.LockedBy)))
+		i--
+		dAtA[i] = 0x42
+	}
+	if m.LockedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LockedAt))
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.NumberRemovedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NumberRemovedAt))
@@ -421,6 +447,19 @@ func (m *OwnCredentials) SizeVT() (n int) {
 	}
 	if m.NumberRemovedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NumberRemovedAt))
+	}
+	if m.LockedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LockedAt))
+	}
+	l = len(m.LockedBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.TakenBackAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakenBackAt))
+	}
+	if m.TakeBackStoppedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakeBackStoppedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -879,6 +918,95 @@ func (m *OwnCredentials) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.NumberRemovedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LockedAt", wireType)
+			}
+			m.LockedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LockedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LockedBy", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LockedBy = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackAt", wireType)
+			}
+			m.TakenBackAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TakenBackAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakeBackStoppedAt", wireType)
+			}
+			m.TakeBackStoppedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TakeBackStoppedAt |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -890,8 +890,8 @@ type FinishSignInRequest struct {
 	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
 	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
-	// has left in the last week. All other devices are signed out, all other ways to sign in are removed, and a deletion
-	// that waits is taken back. A second password that is a week old is asked for, and stays. If this device has to
+	// has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
+	// that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
 	// wait, the rest waits with it: see take_back in Credentials.List.
 	TakeBack     bool `protobuf:"varint,7,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
 	IgnoreFormer bool `protobuf:"varint,8,opt,name=ignore_former,json=ignoreFormer,proto3" json:"ignore_former,omitempty"` // Leave the accounts alone that the name has left.

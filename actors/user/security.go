@@ -6,6 +6,8 @@ import (
 	"hash/crc32"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -32,9 +34,19 @@ var _ = entity.NewSpan("security_log_life", 180*day, entity.Setting[time.Duratio
 // Log adds an entry to the user's security log, unless it has the same one. Without a time, it
 // has happened now.
 func Log(tx *entity.Tx, e *pb.SecurityEntry) {
+	now := e.At == 0
 	e.At, e.ServerKey = cmp.Or(e.At, tx.Now().UnixMilli()), tx.Caller().Key()
-	apart := crc32.ChecksumIEEE(fmt.Append(nil, e.What, e.Way, e.Detail, " ", e.ServerKey))
-	if key := (pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At), Small: apart}); !SecurityLog.Has(tx, key) {
+	key := pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At)}
+	if now { // The entries of one millisecond stay in their order.
+		for earlier, same := range SecurityLog.ScanRange(tx, key, pb.SecurityEntryKey{Hour: key.Hour, Number: key.Number + 1}) {
+			if key.Small = earlier.Small + 1; proto.Equal(same, e) {
+				return
+			}
+		}
+	} else {
+		key.Small = crc32.ChecksumIEEE(fmt.Append(nil, e.What, e.Way, e.Detail, " ", e.ServerKey))
+	}
+	if !SecurityLog.Has(tx, key) {
 		SecurityLog.Put(tx, key, e)
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResponse, error) {
-	p, err := v.checkFor(v.Caller.User, req.Proof)
+	p, err := v.checkFor(v.Caller.User, nil, req.Proof)
 	if err == nil {
 		_, err = call[*pb.ConfirmLoginResponse](v, v.Caller, &pb.ConfirmLoginRequest{Proved: p, Number: req.Number})
 	}
@@ -16,7 +16,7 @@ func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResp
 }
 
 func (v *visit) stopTakeBack(req *pb.StopTakeBackRequest) (*pb.StopTakeBackResponse, error) {
-	p, err := v.checkFor(v.Caller.User, req.Proof)
+	p, err := v.checkFor(v.Caller.User, nil, req.Proof)
 	if err == nil {
 		_, err = call[*pb.ObjectToTakeBackResponse](v, v.Caller, &pb.ObjectToTakeBackRequest{Proved: p})
 	}

@@ -87,21 +87,10 @@ func (v *visit) lookBack(c *pb.Credential) (at account, ways []wayBack, err erro
 
 // chosen returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
 // says which, that is the account that got the name first. So a repeat does not go on to the next one.
-func (a account) chosen(req *pb.FinishSignInRequest, c *pb.Credential, ways []wayBack) string {
-	held := pb.FindCredential(a.GetCredentials(), c.Way, c.Name)
+func chosen(req *pb.FinishSignInRequest, ways []wayBack) string {
 	for _, w := range ways {
-		var fits bool
-		switch since := w.Credential.AddedAt; {
-		case req.UserId != "":
-			fits = w.user == req.UserId
-		case req.AddedAt != 0:
-			fits = since == req.AddedAt
-		case req.IgnoreFormer:
-			fits = w.user == a.user
-		default:
-			fits = held == nil || since <= held.AddedAt
-		}
-		if fits && req.TakeBack {
+		named := (req.UserId == "" || req.UserId == w.user) && (req.AddedAt == 0 || req.AddedAt == w.Credential.AddedAt)
+		if req.TakeBack && !req.IgnoreFormer && named {
 			return w.user
 		}
 	}
@@ -182,7 +171,7 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 		if err != nil {
 			return entry{}, err
 		}
-		second, err := v.checkFor(t.UserId, req.Proof)
+		second, err := v.checkFor(t.UserId, t.Proves.Credential, req.Proof)
 		return entry{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
 	}
 	if req.Proof.GetChallenge() == "" {
@@ -198,11 +187,14 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 	}
 	c := in.first.Credential
 	at, ways, err := v.lookBack(c)
-	back := at.chosen(req, c, ways)
+	if held := pb.FindCredential(at.GetCredentials(), c.Way, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
+		ways = slices.DeleteFunc(ways, func(w wayBack) bool { return w.Credential.AddedAt > held.AddedAt })
+	}
+	back := chosen(req, ways)
 	switch in.user = at.user; {
 	case back != "":
 		return entry{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
-	case !req.TakeBack && !req.IgnoreFormer && slices.ContainsFunc(ways, func(w wayBack) bool { return w.user != at.user }):
+	case !req.TakeBack && !req.IgnoreFormer && len(ways) > 0:
 		offer := &pb.FormerOffer{OtherAccount: at.user != ""}
 		for _, w := range ways {
 			offer.Accounts = append(offer.Accounts, &pb.FormerOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
@@ -213,7 +205,7 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 	case req.TakeBack && req.UserId != "" && len(ways) > 0:
 		return in, errOtherAccount()
 	case req.TakeBack:
-		return in, entity.Errorf(entity.Expired, "this cannot take any account back")
+		return in, entity.Errorf(entity.NotFound, "this is in no account, and is the anchor of none that it has left")
 	case at.barred != nil:
 		return in, at.barred
 	case !user.CreateUsers.Of(v.Policy):
@@ -250,8 +242,9 @@ func (v *visit) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in
 	return in, err
 }
 
-// checkFor checks a further proof of a user. A password is the second one, if they have that.
-func (v *visit) checkFor(userID string, proof *pb.Proof) (*pb.Proved, error) {
+// checkFor checks a further proof of a user. A password is the second one, if they have that. Each first
+// factor has guesses of its own, so that whoever has one cannot use up those that follow the anchor. first may be nil.
+func (v *visit) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.Proved, error) {
 	if proof.GetChallenge() != "" {
 		in, err := v.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
 		return in.first, err
@@ -261,7 +254,11 @@ func (v *visit) checkFor(userID string, proof *pb.Proof) (*pb.Proved, error) {
 		return nil, err
 	}
 	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetWay(), pb.Credential_PASSWORD)
-	return v.checkPassword("of "+userID, at, way, proof.GetAnswer())
+	after := ""
+	if first.GetWay() != pb.Credential_OTHER_DEVICE { // Each link has another name.
+		after = first.GetName()
+	}
+	return v.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())
 }
 
 func (v *visit) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {

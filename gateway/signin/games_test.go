@@ -68,7 +68,7 @@ func (g *game) play(seed int) {
 	}
 	g.user, g.devices = phone.tokens.UserId, []*app{phone, phone.links()}
 	g.pass(8 * day)
-	oldest := g.look().Credentials[0]
+	oldest := g.look(g.user).Credentials[0]
 
 	g.provable = slices.Concat(g.owners, g.owners, g.thiefs)
 	for range 1 + g.IntN(12) {
@@ -80,7 +80,7 @@ func (g *game) play(seed int) {
 	}
 	g.provable, g.story = g.thiefs, append(g.story, "no more codes")
 	g.pass(time.Hour)
-	if g.look().Former == nil && g.IntN(4) > 0 {
+	if quiet(g.look(g.user)) && g.IntN(4) > 0 {
 		if !g.enters(g.app(), g.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			g.t.Fatal("the oldest name neither works nor has a way back")
 		}
@@ -98,6 +98,11 @@ func (g *game) play(seed int) {
 	g.checkOwner(g.recover())
 }
 
+// quiet reports whether there is nothing of which devices warn.
+func quiet(account *pb.LookAtLoginResponse) bool {
+	return account.Former == nil && pb.FindCredential(account.Credentials, pb.Credential_SECOND_PASSWORD, "") == nil
+}
+
 // checkOwner checks that the owner is alone in the account, and stays so.
 func (g *game) checkOwner(ann *app) {
 	for _, wait := range []time.Duration{time.Minute, 7 * day} {
@@ -113,7 +118,7 @@ func (g *game) checkOwner(ann *app) {
 			}
 		}
 	}
-	if all := g.look().Credentials; len(all) != 1 {
+	if all := g.look(g.user).Credentials; len(all) != 1 {
 		g.t.Fatalf("the account has %v", all)
 	}
 	if !g.enters(ann, g.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
@@ -124,6 +129,7 @@ func (g *game) checkOwner(ann *app) {
 // recover is what README tells people. The thief moves for as long as it waits.
 func (g *game) recover() *app {
 	ann := g.app()
+	g.pass(10 * time.Minute) // One of the thief may just have ended.
 	if g.IntN(4) > 0 {
 		ann = g.stranger(1)
 	}
@@ -227,11 +233,11 @@ func (g *game) usesUpCodes(c *pb.Credential) {
 	g.t.Fatal("the codes do not end")
 }
 
-// look returns what the server knows of the account.
-func (g *game) look() *pb.LookAtLoginResponse {
-	who := entity.Caller{Tenant: 1, User: g.user, Number: entity.UserNumber(1, g.user), Device: "observer"}
-	resp, err := call[*pb.LookAtLoginResponse](&visit{Desk: g.Desk, ctx: g.t.Context()}, who, &pb.LookAtLoginRequest{})
-	must(g.t, err)
+// look returns what the server knows of an account.
+func (w *world) look(user string) *pb.LookAtLoginResponse {
+	who := entity.Caller{Tenant: 1, User: user, Number: entity.UserNumber(1, user), Device: "observer"}
+	resp, err := call[*pb.LookAtLoginResponse](&visit{Desk: w.Desk, ctx: w.t.Context()}, who, &pb.LookAtLoginRequest{})
+	must(w.t, err)
 	return resp
 }
 

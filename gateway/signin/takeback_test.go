@@ -2,6 +2,7 @@ package signin
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,14 +53,14 @@ func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
 func TestAKeyEndsTheWayBack(t *testing.T) {
 	for name, rescue := range map[string]proto.Message{
 		"adds":    &pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})},
-		"removes": &pb.RemoveCredentialRequest{Id: 3},
+		"removes": &pb.RemoveCredentialRequest{Id: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, eve := settled(t, eveMail)
-			eve.confirms(eveMail).adds(annMail).adds(newMail)
+			eve.confirms(eveMail).adds(annMail).adds(annNumber)
 			_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", eve.tokens.UserId), rescue)
 			must(t, err)
-			eve.refused(eve.takingBack(eveMail), entity.Expired)
+			eve.refused(eve.takingBack(eveMail), entity.NotFound)
 		})
 	}
 }
@@ -69,7 +70,7 @@ func TestAThiefsNameDoesNotOutlastTheWayBackOfTheAnchor(t *testing.T) {
 	phone.confirms(annMail).adds(eveMail).pass(5 * time.Minute)
 	phone.adds(annMail).pass(7*day - 2*time.Minute)
 	eve := w.app()
-	eve.refused(eve.takingBack(eveMail), entity.Expired)
+	eve.refused(eve.takingBack(eveMail), entity.NotFound)
 }
 
 func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
@@ -145,7 +146,7 @@ func TestWhatTheOwnerRemovesBesideTheAnchorIsGoneInAnyOrder(t *testing.T) {
 			w.pass(8 * day)
 			ends(ann)
 			eve := w.app()
-			eve.refused(eve.takingBack(newNumber), entity.Expired)
+			eve.refused(eve.takingBack(newNumber), entity.NotFound)
 		})
 	}
 }
@@ -168,6 +169,8 @@ func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
 		&pb.SetPasswordRequest{Password: password, Second: true},
 		&pb.DeleteAccountRequest{UserId: phone.tokens.UserId},
 		&pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
+		&pb.ExportRequest{},
+		&pb.SetIdleRequest{Days: 30},
 		phone.stops(newNumber),
 		phone.takingBack(newNumber),
 	} {
@@ -216,10 +219,10 @@ func TestAKeyStopsATakeBack(t *testing.T) {
 	w, ann := settled(t, annMail)
 	w.stranger(1).takesBack(annMail)
 	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", ann.tokens.UserId),
-		&pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})})
+		&pb.KeepCredentialRequest{Proved: challenge(w.look(ann.tokens.UserId).Credentials[0])}) // It is there already.
 	must(t, err)
 	w.pass(2 * day)
-	ann.signsInWith("MAIL a…@example.org", "PASSWORD ")
+	ann.signsInWith("MAIL a…@example.org")
 }
 
 func TestWithoutASettledNameThePasswordIsTheAnchor(t *testing.T) {
@@ -241,7 +244,7 @@ func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
 	ann.finish(signUp(gardener))
 	ann.adds(eveMail).do(&pb.SetPasswordRequest{Password: "a better one"})
 	ann.removes(pb.Credential_MAIL)
-	eve.refused(eve.takingBack(eveMail), entity.Expired)
+	eve.refused(eve.takingBack(eveMail), entity.NotFound)
 }
 
 func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
@@ -264,5 +267,142 @@ func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
 			ann.adds(newMail)
 			w.stranger(1).takesBack(annMail).inside(ann, !guarded)
 		})
+	}
+}
+
+func TestANumberThatWaitsIsNotTakenFromAnAccountInUse(t *testing.T) {
+	for _, used := range []bool{true, false} {
+		t.Run(fmt.Sprint(used), func(t *testing.T) {
+			w, ann := settled(t, annNumber)
+			number := w.look(ann.tokens.UserId).Credentials[0]
+			w.pass(25 * day)
+			decoy := w.app().signIn(newNumber)
+			w.pass(time.Hour)
+			// The gateway names her if it asks just after a thief has removed the number.
+			must(t, decoy.directly(&pb.KeepCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
+			if w.pass(6 * day); used {
+				ann.list()
+			}
+			w.pass(2 * day)
+			w.app().signIn(annNumber).inside(map[bool]*app{true: ann, false: decoy}[used], true)
+		})
+	}
+}
+
+func TestAnAnchorThatAnotherAccountTakesHasAWayBack(t *testing.T) {
+	w, ann := settled(t, annMail)
+	ann.confirms(annMail).adds(eveMail)
+	w.pass(5 * day)
+	decoy := w.decoy(annMail)
+	ann.takesBack(annMail).pass(3 * day)
+	w.app().signIn(annMail).inside(ann, true) // The decoy is not offered.
+	decoy.finish(&pb.FinishSignInRequest{Proof: decoy.code(annMail), TakeBack: true, UserId: decoy.tokens.UserId})
+	w.app().takesBack(annMail).inside(ann, true)
+}
+
+func TestAKeptPhoneCannotUseUpTheGuessesThatFollowTheAnchor(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).locks().pass(8 * day)
+	eve := w.app()
+	wait := &pb.Proof{Challenge: eve.do(&pb.UseLinkRequest{}).(*pb.UseLinkResponse).Challenge}
+	_, link, _ := strings.Cut(eve.finish(with(wait)).GetLink(), "devices/")
+	phone.do(&pb.AddCredentialRequest{Proof: &pb.Proof{Challenge: phone.do(&pb.ShowLinkRequest{Link: link}).(*pb.ShowLinkResponse).Challenge}})
+	guess := eve.second(wait, &pb.Proof{Answer: "a guess"})
+	for range 10 {
+		eve.refused(guess, entity.Denied)
+	}
+	eve.refused(guess, entity.Exhausted)
+	ann := w.stranger(1)
+	ann.finish(&pb.FinishSignInRequest{Ticket: ann.finish(ann.takingBack(annMail)).GetSecondFactor().GetTicket(), Proof: &pb.Proof{Answer: password}})
+	phone.isOut()
+}
+
+func TestAfterAStopTheOwnerHasTimeToChangeALeakedPassword(t *testing.T) {
+	for name, stop := range map[string]proto.Message{
+		"stopped":    &pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
+		"taken back": &pb.FinishSignInRequest{Proof: gardener, TakeBack: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "password_sign_up", true)
+			ann, eve, again := w.app(), w.stranger(1), &pb.FinishSignInRequest{Proof: gardener, TakeBack: true}
+			ann.finish(signUp(gardener))
+			w.pass(time.Hour)
+			eve.finish(again)
+			ann.do(stop)
+			eve.refused(again, entity.Exhausted)
+			ann.do(&pb.SetPasswordRequest{Password: "a better one"})
+		})
+	}
+}
+
+func TestASecondPasswordGuardsAfterAWeekWhateverHasFollowedIt(t *testing.T) {
+	w, ann := settled(t, annMail)
+	ann.confirms(annMail).locks().pass(6 * day)
+	ann.confirmsWithPassword().adds(newMail).pass(day)
+	w.stranger(1).takesBack(annMail).inside(ann, false)
+}
+
+func TestATakeBackThatWaitsOnlyBringsTheAnchorBack(t *testing.T) {
+	for _, stopped := range []bool{true, false} {
+		t.Run(fmt.Sprint(stopped), func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			ann.confirms(annMail).adds(annNumber).locks().adds(newMail)
+			other := w.stranger(1).takesBack(annMail)
+			if !stopped {
+				w.pass(day)
+				other.signsInWith("MAIL a…@example.org")
+				return
+			}
+			ann.do(ann.stops(annMail))
+			ann.signsInWith("MAIL a…@example.org", "PHONE +44…23", "SECOND_PASSWORD ")
+		})
+	}
+}
+
+func TestNoCodeDisplacesANameThatIsAboutToBeTheAnchor(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(newMail).adds(annNumber).pass(7*day - time.Hour)
+	phone.confirms(newMail).refused(&pb.AddCredentialRequest{Proof: phone.code(eveMail)}, entity.Conflict)
+	phone.refused(&pb.RemoveCredentialRequest{Id: 1}, entity.Conflict)
+	phone.locks().pass(6 * day)
+	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+}
+
+func TestACodeChangesNothingWhileThePasswordIsTheAnchor(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, change := w.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
+	ann.finish(signUp(gardener))
+	ann.adds(annNumber).pass(6 * day)
+	eve := w.app().signIn(annNumber)
+	eve.refused(&pb.ConfirmIdentityRequest{Proof: eve.code(annNumber)}, entity.Denied)
+	eve.do(&pb.ConfirmIdentityRequest{Proof: eve.code(annNumber), Number: true})
+	eve.refused(change, entity.Denied)
+	w.pass(day)
+	eve.confirms(annNumber).do(change)
+	w.app().takesBack(annNumber).signsInWith("PHONE +44…23")
+}
+
+func TestANumberThatHasWaitedIsTheAnchorAtOnce(t *testing.T) {
+	w, ann := settled(t, annNumber)
+	ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
+	if w.pass(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
+		t.Errorf("the anchor is %v", ann.list().Anchor)
+	}
+}
+
+func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
+	w, phone := settled(t, annMail)
+	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
+	schedules := func(a *app, text string) {
+		content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+		a.do(&pb.ScheduleRequest{ConversationId: group, Content: content, At: w.Now().Add(2 * day).UnixMilli()})
+	}
+	ann := w.stranger(1).takesBack(annMail)
+	schedules(phone, "send money")
+	w.pass(day)
+	schedules(ann, "I am back")
+	w.pass(3 * day)
+	if all := fmt.Sprint(ann.do(&pb.HistoryRequest{ConversationId: group})); strings.Contains(all, "money") || !strings.Contains(all, "I am back") {
+		t.Errorf("the group has %s", all)
 	}
 }

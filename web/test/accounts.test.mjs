@@ -205,8 +205,8 @@ withAccounts('an account warns of a new second password, which its address undoe
   await ann.press('I did not set one');
   await ann.looksAt('only some days old');
   await ann.press('Take the account back');
-  await ann.isAnn();
-  await ann.goes('#/settings/security');
+  await ann.looksAt('The account is yours alone');
+  await ann.press('OK');
   await ann.sees('Account taken back');
   await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
 });
@@ -271,7 +271,7 @@ withAccounts('another service undoes its removal, and lets its owner choose betw
   await ann.press('Continue with Harbour ID');
   await ann.looksAt('It was in several accounts');
   await ann.page.getByRole('button', { name: /^Take back where it was added/ }).first().click();
-  await ann.isAnn();
+  await ann.sees('The account is yours alone');
 });
 
 withAccounts('an account stays signed in with two tabs and lost replies', ['policy.access_token_life=3s'], async ({ device }) => {
@@ -407,7 +407,7 @@ withAccounts('a former address undoes its replacement, on a device that warns an
   await ann.byCode();
   await ann.looksAt('If that was not you, take the account back.');
   await ann.press('Take the account back');
-  await ann.isAnn();
+  await ann.sees('The account is yours alone');
   await eve.sees('This device was signed out');
 });
 
@@ -430,6 +430,10 @@ withAccounts('whoever has got one code and takes an account back is stopped by i
   await ann.namesHerself();
   await ann.goes('#/settings/security');
   await ann.looksAt('can take the account back from anybody');
+  await eve.press('Somebody else is in my account');
+  await eve.byCode('Mail or username', 'eve@example.org');
+  await eve.sees('This is in no account, and can take none back.');
+  await eve.press('Back');
   await takesBack(eve);
   await eve.looksAt('You are taking the account back');
   await ann.looksAt('Somebody is taking your account back');
@@ -445,8 +449,6 @@ withAccounts('a take-back that has waited signs out the phone that a thief has k
   await stolen.namesHerself();
   await takesBack(ann);
   await stolen.sees('This device was signed out');
-  await ann.page.reload();
-  await ann.goes('#/settings/security');
   await ann.sees('Began to take the account back');
   await ann.sees('Account taken back');
 });

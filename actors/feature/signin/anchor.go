@@ -11,21 +11,22 @@ import (
 
 // Whoever holds an unlocked phone can prove the names of its account: the address, the number and other services.
 // They can do all that the owner can, except to have been there first. So the oldest name is the account's anchor.
-// It can take the account back (takeback.go), also for some days after it was replaced, removed, or put behind a
-// second password. Nothing else has such a way back, so whatever the owner removes besides is gone for good.
+// It can take the account back (takeback.go), also for a week after it has left, and past a second password of the
+// last week. Nothing else has such a way back, so whatever the owner removes besides is gone for good.
+//
+// A name that will be the anchor in some days has no way back yet. So until then no code can displace it.
 
-var wayBackFor = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
+var week = entity.NewSpan("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
 	About: "is how long the anchor of an account (its oldest mail address, phone number or other service) can take it back after it was replaced or removed. " +
-		"For as long, a new second password does not stop it, and a new name is no anchor. " +
+		"For as long, a new second password does not stop it, and a new name beside an older password is no anchor. " +
 		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
 
-// formerNames has at most one row. It stays when its name comes back: a thief may take the name away again
-// through another account.
+// formerNames has at most one row: the anchor while it is not among the credentials.
 var formerNames = entity.TableBy[pb.FormerNameKey]()
 
-// anchor returns the credential that can take the account back, or nil. A name that has come lately may be a
-// thief's. Without another one the password is the anchor, but only while it is the password: people change
-// it because others know it.
+// anchor returns the credential that can take the account back, or nil. A name that has come lately, beside an older
+// password or passkey, may be a thief's. Then the password is the anchor, but only while it is the password: people
+// change it because others know it.
 func anchor(v entity.Viewer) *pb.Credential {
 	if row, ok := takeBacks.Get(v); ok {
 		return row.Credential
@@ -33,77 +34,81 @@ func anchor(v entity.Viewer) *pb.Credential {
 	if f := wayBack(v); f != nil {
 		return f.Credential
 	}
-	var oldest *pb.Credential
+	name := oldestName(v)
+	older := func(c *pb.Credential) bool {
+		return c.Id < name.Id && (c.Way == pb.Credential_PASSWORD || c.Way == pb.Credential_PASSKEY)
+	}
+	if name == nil || within(v, name.AddedAt, week.Of(v)) && slices.ContainsFunc(listed(v), older) {
+		return user.Credential(v, pb.Credential_PASSWORD)
+	}
+	return name
+}
+
+func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 	for _, c := range listed(v) {
-		settled := c.Id == 1 || !within(v, c.AddedAt, wayBackFor.Of(v))
-		if c.Way.Leads() && settled && (oldest == nil || c.Id < oldest.Id) {
+		if c.Way.Leads() && (oldest == nil || c.Id < oldest.Id) {
 			oldest = c
 		}
-	}
-	if oldest == nil {
-		return user.Credential(v, pb.Credential_PASSWORD)
 	}
 	return oldest
 }
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Way == b.Way && a.Name == b.Name }
 
-// wayBack returns the row with which the anchor can undo a change now, or nil. One that needs a second password
-// cannot while there is none, or while it is the address that recovers it.
+// tooNew reports whether a proof is a code in an account in which no name is the anchor yet. It confirms nothing.
+func tooNew(v entity.Viewer, p *pb.Proved) bool {
+	return p.Credential.Way.Leads() && !anchor(v).GetWay().Leads()
+}
+
+// wayBack returns the row of an anchor that has left, or nil.
 func wayBack(v entity.Viewer) *pb.FormerName {
 	for _, f := range formerNames.Scan(v, nil) {
-		twoSteps := user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && user.Credential(v, pb.Credential_RECOVERY_MAIL).GetName() != f.Credential.Name
-		can := twoSteps || !f.Guarded
-		if current(v, f) {
-			can = twoSteps && !f.Guarded
-		}
-		if can && inTime(v, f) {
+		if now := v.Now().UnixMilli(); f.LeftAt <= now && now < f.Until && !owns(v, &pb.Proved{Credential: f.Credential}) {
 			return f
 		}
 	}
 	return nil
 }
 
-func inTime(v entity.Viewer, f *pb.FormerName) bool {
-	return f.LeftAt <= v.Now().UnixMilli() && v.Now().UnixMilli() < f.Until
+// newLock reports whether the user has a second password that does not stop the anchor yet.
+func newLock(v entity.Viewer) bool {
+	own, _ := user.Credentials.Get(v)
+	return within(v, own.GetLockedAt(), week.Of(v)) && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetWay().Leads()
 }
 
-// current reports whether the user has a name now. Then its change was a second password.
-func current(v entity.Viewer, f *pb.FormerName) bool {
-	return owns(v, &pb.Proved{Credential: f.Credential})
-}
-
-// beforeAdding is called before the caller adds a credential of a kind.
-func beforeAdding(tx *entity.Tx, way pb.Credential_Way) {
-	locks := way == pb.Credential_SECOND_PASSWORD && user.Credential(tx, way) == nil
-	for _, c := range listed(tx) {
-		if locks || c.Way == way && !several(way) {
-			keepWayBack(tx, c)
+// beforeAdding is called before the caller adds a credential.
+func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
+	old := user.Credential(tx, c.Way)
+	switch {
+	case c.Way == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
+		own := user.Credentials.Edit(tx)
+		if own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device; tx.Caller().Key() != "" {
+			own.LockedAt = 0 // That of a server key guards at once.
 		}
-	}
-}
-
-// keepWayBack is called before a change that displaces a credential.
-func keepWayBack(tx *entity.Tx, c *pb.Credential) {
-	if !c.Way.Leads() || !same(anchor(tx), c) {
-		return
-	}
-	row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(wayBackFor.Of(tx)).UnixMilli()}
-	// A second password that the anchor can still undo is a part of this change.
-	row.Guarded = user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil && wayBack(tx) == nil
-	endWayBack(tx)
-	formerNames.Put(tx, pb.FormerNameKey{Number: uint64(c.Id)}, row)
-	tellName(tx, row, row.Until)
-}
-
-// returning returns the credential that a name was before it left, or nil. So nobody can make it younger.
-func returning(v entity.Viewer, c *pb.Credential) *pb.Credential {
-	for _, f := range formerNames.Scan(v, nil) {
-		if same(f.Credential, c) {
-			return f.Credential.CloneVT()
-		}
+		user.Credentials.Put(tx, own)
+	case old != nil && !several(c.Way) && !same(wayBack(tx).GetCredential(), c):
+		return beforeDisplacing(tx, old)
 	}
 	return nil
+}
+
+// beforeDisplacing is called before the caller replaces or removes a credential.
+func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
+	if f := wayBack(tx); f != nil && same(oldestName(tx), c) && tx.Caller().Key() == "" {
+		return entity.Errorf(entity.Conflict, "%s has left this account lately, so this one has to stay until %s, unless you bring that one back", f.Credential.Label, moment(f.Until))
+	}
+	keepWayBack(tx, c)
+	return nil
+}
+
+// keepWayBack is called before a credential leaves.
+func keepWayBack(tx *entity.Tx, c *pb.Credential) {
+	if c.Way.Leads() && same(anchor(tx), c) {
+		row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(week.Of(tx)).UnixMilli()}
+		endWayBack(tx)
+		formerNames.Put(tx, pb.FormerNameKey{Number: uint64(c.Id)}, row)
+		tellName(tx, row, row.Until)
+	}
 }
 
 // overrule is called after a change of credentials. That of a server key is final.
@@ -125,24 +130,14 @@ func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
 	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }
 
-// undo brings the anchor back, and removes at once what has come with its change or just before. Older things
-// go when the account is taken back, which may have to wait.
-func undo(tx *entity.Tx, f *pb.FormerName, replaces string) {
-	back, lately := f.Credential.CloneVT(), f.LeftAt-remindAfter.Of(tx).Milliseconds()
-	for _, c := range slices.Backward(listed(tx)) {
-		gone := c.Way == back.Way && !several(c.Way) || c.AddedAt >= lately
-		if c.Way == pb.Credential_SECOND_PASSWORD || c.Way == pb.Credential_RECOVERY_MAIL {
-			gone = !f.Guarded
-		}
-		if gone && c.Id != back.Id {
-			drop(tx, c)
-		}
+// warning returns what all devices have to ask about, or nil. The device that has done it asks some hours later.
+func warning(v entity.Viewer) *pb.FormerItem {
+	warn := func(by string, at int64) bool { return by != v.Caller().Device || !within(v, at, remindAfter.Of(v)) }
+	if f := wayBack(v); f != nil {
+		return &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn(f.LeftBy, f.LeftAt)}
 	}
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= f.LeftAt || d.Reminder != nil && d.AddedAt >= lately })...)
-	if own := user.Credentials.Edit(tx); !current(tx, f) {
-		own.Credentials = append(own.Credentials, back)
-		user.Credentials.Put(tx, own)
-		tx.Tell(entity.Name(tx.Self().Tenant, back.Name), &pb.HoldNameRequest{Name: back.Name, Replaces: replaces})
+	if own, _ := user.Credentials.Get(v); newLock(v) {
+		return &pb.FormerItem{LeftAt: own.LockedAt, Until: own.LockedAt + week.Of(v).Milliseconds(), Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
 	}
-	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_CHANGE_UNDONE, Way: back.Way, Detail: back.Label})
+	return nil
 }

@@ -38,10 +38,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	if c := anchor(v); c != nil {
 		resp.Anchor = item(c)
 	}
-	if f := wayBack(v); f != nil {
-		warn := f.LeftBy != v.Caller().Device || !within(v, f.LeftAt, remindAfter.Of(v))
-		resp.Former = &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn, SecondPassword: current(v, f)}
-	}
+	resp.Former = warning(v)
 	if row, ok := takeBacks.Get(v); ok {
 		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
@@ -68,8 +65,12 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || onlyWayLost(tx, req)) {
 		allowed = requireTrusted
 	}
-	if err := cmp.Or(allowed(tx), requireNoTakeBack(tx)); err != nil || owns(tx, req.Proved) {
-		return resp, err
+	if err := cmp.Or(allowed(tx), requireNoTakeBack(tx)); err != nil {
+		return nil, err
+	}
+	if owns(tx, req.Proved) {
+		overrule(tx)
+		return resp, nil
 	}
 	later, err := numberWaits(tx, req)
 	if err := cmp.Or(err, user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
@@ -84,7 +85,9 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 		if len(listed(tx)) == 0 {
 			setConfirmed(tx) // They can go on to add more.
 		}
-		beforeAdding(tx, c.Way)
+		if err := beforeAdding(tx, c); err != nil {
+			return nil, err
+		}
 		replace(tx, c, req.Replaces)
 		overrule(tx)
 		noteNumber(tx, req.Proved)
@@ -111,7 +114,7 @@ func fits(tx *entity.Tx, c *pb.Credential) error {
 		return entity.Errorf(entity.Invalid, "a label or a hint has at most %d characters, in one line", maxLabelChars)
 	case several(c.Way) && len(all) >= maxCredentials:
 		return entity.Errorf(entity.TooLarge, "you can have at most %d ways to sign in; remove one first", maxCredentials)
-	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }):
+	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Way == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
 		return entity.Errorf(entity.Conflict, "the recovery address must differ from the one with which you sign in; otherwise one mailbox would be both factors")
 	case c.Way == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
 		return entity.Errorf(entity.Conflict, "set a second password first")
@@ -124,19 +127,24 @@ func several(way pb.Credential_Way) bool {
 	return way == pb.Credential_PASSKEY || way == pb.Credential_PROVIDER
 }
 
-// add stores a credential, in the place of an earlier one of its kind.
+// add stores a credential, in the place of an earlier one of its kind. Ids say which is older. It takes
+// over that of the earlier one, and an anchor that comes back gets its own.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
-	own, what := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED
-	if old := pb.FindCredential(own.Credentials, c.Way, ""); old != nil && !several(c.Way) {
+	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, wayBack(tx).GetCredential()
+	old := pb.FindCredential(own.Credentials, c.Way, "")
+	if old != nil && !several(c.Way) {
 		unlist(tx, own, old)
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
-	if back := returning(tx, c); back != nil {
-		c = back
+	if same(back, c) {
+		c = back.CloneVT()
+		endWayBack(tx)
 	} else {
 		own.LastId++
 		c = c.CloneVT()
-		c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli()
+		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !several(c.Way) {
+			c.Id = old.Id
+		}
 		if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
 			c.AddedBy = tx.Caller().Device
 		}
@@ -197,7 +205,9 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 				own.NumberRemovedAt = tx.Now().UnixMilli()
 				user.Credentials.Put(tx, own)
 			}
-			keepWayBack(tx, c)
+			if err := beforeDisplacing(tx, c); err != nil {
+				return nil, err
+			}
 			drop(tx, c)
 			overrule(tx)
 			endConfirmations(tx)
@@ -244,9 +254,13 @@ func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse,
 	return &pb.MayRenameResponse{}, requireConfirmed(v)
 }
 
+// lose keeps no way back for a number that may have a new owner.
 func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {
 	for _, c := range user.Credentials.Edit(tx).Credentials {
 		if c.Name == req.Name && c.Way.Leads() {
+			if !dormant(tx) {
+				keepWayBack(tx, c)
+			}
 			drop(tx, c)
 		}
 	}

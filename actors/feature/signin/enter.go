@@ -71,16 +71,14 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 		}
 	}
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
-	var former *pb.FormerName
 	with := anchor(tx)
 	anchored := same(with, req.First.Credential)
-	if req.TakeBack && anchored {
-		former = wayBack(tx)
-	}
-	if !owns(tx, req.First) && former == nil || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
+	takes, away := req.TakeBack && anchored, !owns(tx, req.First)
+	if away && (!takes || wayBack(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
 	}
-	if more := missing(tx, req, former); more != nil {
+	unlocks := takes && newLock(tx)
+	if more := missing(tx, req, unlocks); more != nil {
 		return more, nil
 	}
 	if err := cmp.Or(spend(tx, req.First), second(tx, req.Second)); err != nil {
@@ -89,22 +87,24 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if req.TakeBack && !anchored {
 		return nil, errNoAnchor(with)
 	}
-	if former != nil {
-		undo(tx, former, req.Replaces)
+	if away {
+		add(tx, with, req.Replaces)
 	}
-	if meet(tx, req); req.TakeBack {
-		beginTakeBack(tx, with)
+	if meet(tx, req); takes {
+		if err := beginTakeBack(tx, with, unlocks); err != nil {
+			return nil, err
+		}
 	}
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
 	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, TookBack: req.TakeBack}, req.City), Created: created}, nil
 }
 
 // missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
-// may be the new owner of a number learns nothing about the account. A former name needs no second password that
-// has come after it.
-func missing(tx *entity.Tx, req *pb.EnterRequest, former *pb.FormerName) *pb.EnterResponse {
+// may be the new owner of a number learns nothing about the account. With unlocks, the second password is not
+// asked for.
+func missing(tx *entity.Tx, req *pb.EnterRequest, unlocks bool) *pb.EnterResponse {
 	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
-	if former != nil && !former.Guarded {
+	if unlocks {
 		password = nil
 	}
 	switch {
@@ -118,7 +118,7 @@ func missing(tx *entity.Tx, req *pb.EnterRequest, former *pb.FormerName) *pb.Ent
 	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
 		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
 		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
-		TakeBack: former == nil && same(wayBack(tx).GetCredential(), req.First.Credential),
+		TakeBack: newLock(tx) && same(anchor(tx), req.First.Credential),
 	}}
 }
 

@@ -59,7 +59,7 @@ func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
 	end, _ := tx.WaitUntil(tx.Latest().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
 	c := req.Proved.Credential.CloneVT()
 	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device
-	newNumbers.Put(tx, &pb.NewNumber{Credential: c, Replaces: req.Replaces})
+	newNumbers.Put(tx, &pb.NewNumber{Credential: c})
 	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
 }
 
@@ -88,8 +88,7 @@ func dropNewNumber(tx *entity.Tx) {
 	}
 }
 
-// takeNewNumber may run early. If another account has got the number meanwhile, the old one stays: otherwise
-// the user would lose both.
+// takeNewNumber may run early. If another account uses the number by then, the old one stays.
 func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumberResponse, error) {
 	resp, row := &pb.TakeNewNumberResponse{}, newNumbers.Edit(tx)
 	if row.Credential == nil {
@@ -101,15 +100,23 @@ func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumb
 		return resp, nil
 	}
 	held, err := entity.Ask[*pb.NameHolderResponse](tx, &pb.NameHolderRequest{Name: row.Credential.Name})
+	var holder *pb.UsesNumberResponse
+	if id := held.GetUserId(); id != "" && id != tx.Caller().User {
+		holder, err = entity.Ask[*pb.UsesNumberResponse](tx, &pb.UsesNumberRequest{UserId: id, Name: row.Credential.Name})
+	}
 	switch {
 	case err != nil:
 		return nil, entity.Errorf(entity.Overloaded, "it is not known who has the number: %s", err)
-	case held.UserId != "" && held.UserId != row.Replaces || held.BarredUntil != 0:
+	case holder.GetYes() || held.Reserved || held.BarredUntil != 0:
 		dropNewNumber(tx)
 	default:
 		newNumbers.Delete(tx)
 		row.Credential.AddedBy = ""
-		replace(tx, row.Credential, row.Replaces)
+		replace(tx, row.Credential, held.UserId)
 	}
 	return resp, nil
+}
+
+func usesNumber(v *entity.View, req *pb.UsesNumberRequest) (*pb.UsesNumberResponse, error) {
+	return &pb.UsesNumberResponse{Yes: user.Credential(v, pb.Credential_PHONE).GetName() == req.Name && !dormant(v)}, nil
 }

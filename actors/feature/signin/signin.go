@@ -59,6 +59,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(endReset),
 	entity.Command(stopNewNumber),
 	entity.Command(takeNewNumber),
+	entity.Query(usesNumber),
 	entity.After(askerLeft),
 	entity.Command(endTakeBack),
 	entity.Command(stopTakeBack),

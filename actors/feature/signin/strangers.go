@@ -42,7 +42,7 @@ func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 // phone can call the owner a stranger, and must not be left with less to prove.
 func dispensable(tx *entity.Tx, c *pb.Credential) bool {
 	named := user.Profiles.Edit(tx).Username != ""
-	return c.Way != pb.Credential_SECOND_PASSWORD && !takeBacks.Has(tx) &&
+	return c.Way != pb.Credential_SECOND_PASSWORD && !takeBacks.Has(tx) && (wayBack(tx) == nil || !same(oldestName(tx), c)) &&
 		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
 }
 

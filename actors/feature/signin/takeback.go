@@ -17,50 +17,55 @@ import (
 var takeBacks = entity.OneRow[pb.TakeBack]()
 
 // beginTakeBack is called when the caller's device has signed in with the anchor. If another device has begun,
-// the caller's takes its place, and the time stays.
-func beginTakeBack(tx *entity.Tx, with *pb.Credential) {
+// the caller's takes its place, and the time stays. With unlocks the second password goes, too.
+func beginTakeBack(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	user.KeepAccount(tx)
 	dropNewNumber(tx)
 	device, _ := known.Get(tx, thisDevice(tx))
-	if !user.Waits(tx, device) {
-		takeBack(tx, with)
-		return
+	old, begun := takeBacks.Get(tx)
+	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
+	switch own, _ := user.Credentials.Get(tx); {
+	case !user.Waits(tx, device):
+		takeBack(tx, row)
+		return nil
+	case within(tx, max(own.TakeBackStoppedAt, own.TakenBackAt), confirmedFor): // Its owner may be changing a password that others know.
+		return entity.Errorf(entity.Exhausted, "a take-back of this account has just ended; try again in %d minutes", confirmedFor/time.Minute)
+	case begun:
+		row.At = min(row.At, old.At)
 	}
-	end := time.UnixMilli(device.TrustedAt)
-	if old, ok := takeBacks.Get(tx); ok && old.At < device.TrustedAt {
-		end = time.UnixMilli(old.At)
+	if wait(tx, row) {
+		takeBack(tx, row)
+	} else {
+		changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKE_BACK_BEGUN)
 	}
-	end, over := tx.WaitUntil(end, probation.Of(tx), &pb.EndTakeBackRequest{})
-	if over {
-		takeBack(tx, with)
-		return
+	return nil
+}
+
+// wait stores a row and sets its timer, unless its time is over.
+func wait(tx *entity.Tx, row *pb.TakeBack) (over bool) {
+	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.EndTakeBackRequest{})
+	if row.At = end.UnixMilli(); !over {
+		takeBacks.Put(tx, row)
 	}
-	takeBacks.Put(tx, &pb.TakeBack{Credential: with, At: end.UnixMilli(), Device: tx.Caller().Device})
-	changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKE_BACK_BEGUN)
+	return over
 }
 
 // endTakeBack runs as the device that has last asked. It may run early.
-func endTakeBack(tx *entity.Tx, req *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
-	resp, row := &pb.EndTakeBackResponse{}, takeBacks.Edit(tx)
-	if row.Credential == nil || row.Device != tx.Caller().Device {
-		return resp, nil
-	}
-	switch end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), req); {
-	case !over:
-		row.At = end.UnixMilli()
-		takeBacks.Put(tx, row)
+func endTakeBack(tx *entity.Tx, _ *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
+	switch row := takeBacks.Edit(tx); {
+	case row.Credential == nil || row.Device != tx.Caller().Device || !wait(tx, row):
 	case owns(tx, &pb.Proved{Credential: row.Credential}):
-		takeBack(tx, row.Credential)
+		takeBack(tx, row)
 	default: // Another account has got the name. Without it no way in would be left.
 		dropTakeBack(tx)
 	}
-	return resp, nil
+	return &pb.EndTakeBackResponse{}, nil
 }
 
-func takeBack(tx *entity.Tx, with *pb.Credential) {
+func takeBack(tx *entity.Tx, row *pb.TakeBack) {
 	forgetTakeBack(tx)
 	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
-		if !same(with, c) && c.Way != pb.Credential_SECOND_PASSWORD {
+		if !same(row.Credential, c) && (c.Way != pb.Credential_SECOND_PASSWORD || row.Unlocks) {
 			drop(tx, c)
 		}
 	}
@@ -68,7 +73,9 @@ func takeBack(tx *entity.Tx, with *pb.Credential) {
 	for _, key := range others(tx, func(*pb.KnownDevice) bool { return true }) {
 		known.Delete(tx, key)
 	}
-	changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKEN_BACK)
+	own := user.Credentials.Edit(tx)
+	own.TakenBackAt = tx.Now().UnixMilli()
+	changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKEN_BACK)
 }
 
 // stopTakeBack needs the anchor, and no trust: a thief can take that away.
@@ -87,6 +94,9 @@ func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToT
 		return nil, err
 	}
 	dropTakeBack(tx)
+	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil {
+		setConfirmed(tx)
+	}
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.Waits(tx, d) })...)
 	return &pb.ObjectToTakeBackResponse{}, nil
 }
@@ -94,7 +104,9 @@ func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToT
 func dropTakeBack(tx *entity.Tx) {
 	if row, ok := takeBacks.Get(tx); ok {
 		forgetTakeBack(tx)
-		changed(tx, user.Credentials.Edit(tx), row.Credential.Way, pb.SecurityEntry_TAKE_BACK_STOPPED)
+		own := user.Credentials.Edit(tx)
+		own.TakeBackStoppedAt = tx.Now().UnixMilli()
+		changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKE_BACK_STOPPED)
 	}
 }
 

@@ -80,7 +80,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case len(entry.Doubts) > 1:
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
 	}
-	if way != pb.Credential_OTHER_DEVICE || req.Second != nil {
+	if way != pb.Credential_OTHER_DEVICE && !tooNew(tx, req.First) || req.Second != nil {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
@@ -165,6 +165,8 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	case err != nil:
 	case twoSteps && !onlyNumber:
 		err = second(tx, req.Proved)
+	case owns(tx, req.Proved) && tooNew(tx, req.Proved) && !req.Number:
+		err = entity.Errorf(entity.Denied, "this is too new in your account to confirm a change; use your password or your passkey")
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
 		err = spend(tx, req.Proved)
 	default:
@@ -173,7 +175,7 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	if err != nil {
 		return nil, err
 	}
-	if noteNumber(tx, req.Proved); !onlyNumber {
+	if noteNumber(tx, req.Proved); !onlyNumber && (twoSteps || !tooNew(tx, req.Proved)) {
 		setConfirmed(tx)
 	}
 	return &pb.ConfirmLoginResponse{}, nil
@@ -262,13 +264,15 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 
 func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
 
-func trusted[Req proto.Message](tx *entity.Tx, _ Req) error { return requireTrusted(tx) }
+func trusted[Req proto.Message](tx *entity.Tx, _ Req) error {
+	return cmp.Or(requireTrusted(tx), requireNoTakeBack(tx))
+}
 
 func downloads(tx *entity.Tx, req *pb.TakeExportRequest) error {
 	if req.Operator {
 		return nil
 	}
-	return requireTrusted(tx)
+	return trusted(tx, req)
 }
 
 // signsOut keeps a device that waits from keeping the owner out until its wait is over.

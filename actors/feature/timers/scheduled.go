@@ -61,6 +61,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	old, _ := waiting.Get(tx, key)
 	conversation.Reserve(tx, conversation.Files(row.Content), false)
 	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
+	row.ChangedAt = tx.Now().UnixMilli()
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -170,7 +171,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
-	if !author.Suspended {
+	if !author.Suspended && author.TakenBackAt <= row.ChangedAt { // Otherwise it may be a thief's.
 		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
 			send.Reply = row.Reply

@@ -9,10 +9,10 @@ import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
 import { add, confirmed, stopNewNumber } from './changes.ts';
-import { linkIn, newcomer } from './own.ts';
+import { linkIn, newcomer, own, takenBack } from './own.ts';
 import { fromProvider } from './proofs.ts';
 import { failed, inSheet } from './step.tsx';
-import { stopWith, takeBack, takeBackWith, waitsForTakeBack } from './takeback.ts';
+import { sayTakenBack, stopWith, takeBack, takeBackWith, waitsForTakeBack } from './takeback.ts';
 import { say } from './words.ts';
 
 /** said has the warnings of this visit. One that was closed without an answer comes again at the next. */
@@ -29,9 +29,12 @@ export function attend() {
   else if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
-  else void call('Credentials.List', {}).then(({ unusual = [], former, anchor, take_back, reset_at, new_number }) => { // What the device has kept may be settled.
+  else if (location.hash === takenBack) {
+    location.replace(toSettings('security'));
+    sayTakenBack().catch(failed);
+  } else void call('Credentials.List', {}).then(({ unusual = [], former, anchor, take_back, reset_at, new_number }) => { // What the device has kept may be settled.
     if (take_back) { // To answer any other warning would not stop it.
-      if (news(`${take_back.at} ${take_back.here}`)) waitsForTakeBack(take_back, anchor!);
+      if (!take_back.here && news(take_back.at)) waitsForTakeBack(take_back, anchor!);
       return;
     }
     const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
@@ -66,8 +69,9 @@ async function approve(link: string) {
 function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   const end = async () => {
     await call('Credentials.Recognize', { device_id, stranger: true });
+    const { anchor } = own.value;
     go(toSettings('security'));
-    inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet]] });
+    inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet], anchor && [say.takeBack, () => takeBack(anchor), 'plain']] });
   };
   inSheet({
     title: say.wasItYou, says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,

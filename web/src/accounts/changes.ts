@@ -19,7 +19,9 @@ export const add = (request: AddCredentialRequest) => knock('Credentials.Add', {
 export const confirmed = (then: () => unknown) => void Promise.all([knock('Credentials.List', {}), ways.value ?? askWays()]).then(([{ confirmed: may, trusted_at, credentials = [], anchor, take_back }]) => {
   if (take_back) return waitsForTakeBack(take_back, anchor!);
   if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet], anchor && [say.stolen, () => takeBack(anchor), 'plain']] });
-  return may ? then() : confirm(credentials, then);
+  // While no name is the anchor, a code confirms nothing.
+  const usable = credentials.filter((c) => isName(anchor) || !isName(c));
+  return may ? then() : confirm(usable, then);
 }).catch(failed);
 
 function confirm(all: CredentialItem[], then: () => unknown) {
@@ -42,7 +44,8 @@ function confirm(all: CredentialItem[], then: () => unknown) {
   });
 }
 
-const leavesWayBack = (c?: CredentialItem) => c && c.way !== 'PASSWORD' && c.id === own.value.anchor?.id;
+const isName = (c?: CredentialItem) => ['MAIL', 'PHONE', 'PROVIDER'].includes(c?.way ?? '');
+const leavesWayBack = (c?: CredentialItem) => isName(c) && c!.id === own.value.anchor?.id;
 const addressSays = (way: Way) => (leavesWayBack(own.value.credentials?.find((c) => c.way === way)) ? `${say.addressSays}\n\n${say.wayBackSays}` : say.addressSays);
 
 /** set asks for a new credential of a kind. */

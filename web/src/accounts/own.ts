@@ -15,10 +15,13 @@ export const own = mine<ListCredentialsResponse>({
 /** newcomer begins the address of somebody who has just signed up; where they were going follows. It outlasts what a tenant asks them first. */
 export const newcomer = '#/welcome';
 
+/** takenBack is the address of somebody who has just taken their account back on the first screen. */
+export const takenBack = '#/taken-back';
+
 /** linkIn returns the ticket if an address is that of a QR code. */
 export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {
-  const asked = route.value && (location.hash.startsWith(newcomer) || linkIn(location.hash) || location.search.includes('state='));
+  const asked = route.value && (location.hash.startsWith(newcomer) || location.hash === takenBack || linkIn(location.hash) || location.search.includes('state='));
   if ((own.value.unusual || own.value.reset_at || own.value.new_number || own.value.former || own.value.take_back || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
 });

@@ -43,7 +43,7 @@ export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(n
 /** why says in a whole sentence what went wrong. */
 export function why(no: unknown): string {
   if (!(no instanceof Refused)) return say.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
-  return { lost: t.notLoadedWhy, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`;
+  return { lost: say.tryAgain, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`;
 }
 
 export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
@@ -51,7 +51,7 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
   const busy = useSignal(false);
   const refused = useSignal('');
   const inputs = () => [...form.current?.querySelectorAll('input') ?? []];
-  useEffect(() => inputs()[0]?.focus(), []);
+  useEffect(() => (inputs()[0] ?? form.current)?.focus(), []); // Without a field, a screen reader then begins with the words.
   const run = async (act?: Act) => {
     if (busy.value) return;
     [busy.value, refused.value] = [true, ''];
@@ -64,7 +64,7 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
     busy.value = false;
   };
   return (
-    <form class="step" ref={form} aria-busy={busy.value} onSubmit={(e) => { e.preventDefault(); void run(main?.[1]); }}>
+    <form class="step" tabIndex={-1} ref={form} aria-busy={busy.value} onSubmit={(e) => { e.preventDefault(); void run(main?.[1]); }}>
       {says && <p class="soft">{says}</p>}
       {shows}
       {fields.map(([name, kind]) => <label class="field" key={name}><input {...kinds[kind]} placeholder={name} aria-label={name} /></label>)}

@@ -2,7 +2,7 @@
 
 import { installation, knock, take } from '../api/door.ts';
 import { Refused } from '../api/link.ts';
-import type { CredentialItem, FinishSignInRequest, Proof, TakeBackItem } from '../api/types.gen.ts';
+import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, TakeBackItem } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { me } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
@@ -13,35 +13,54 @@ import { say } from './words.ts';
 export const nameOf = ({ label }: CredentialItem) => label || say.ways.PASSWORD;
 
 export const takeBack = (anchor: CredentialItem) => inSheet({
-  title: say.takeBack, says: `${say.takeBackSays}\n\n${say.whatStays(nameOf(anchor))}`,
+  title: say.takeBack, says: [say.takeBackSays, say.whatStays(nameOf(anchor)), anchor.way !== 'PASSWORD' && say.secureFirst].filter(Boolean).join('\n\n'),
   main: [t.continue, () => prove(anchor, 'SignIn.Finish', (proof) => takeBackWith({ proof })), 'bad'], others: [[t.cancel, closeSheet]],
 });
 
 /** takeBackWith signs this device in anew. */
 export async function takeBackWith(request: FinishSignInRequest): Promise<void> {
-  const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, take_back: true, user_id: me.value, installation: installation(), cookie: true })
-    .catch((no: Refused) => { throw no.code === 'conflict' ? new Refused(no.code, say.otherAccount) : no; });
-  if (second_factor) {
-    return inSheet({ title: say.enterSecond, fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => takeBackWith({ ticket: second_factor.ticket, proof: { answer } })] });
-  }
+  const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, take_back: true, user_id: me.value, installation: installation(), cookie: true }).catch(inWords);
+  if (second_factor) return askSecond(second_factor);
   if (!tokens) throw new Refused('invalid', say.dormantSays);
   take(tokens);
-  const { take_back, anchor } = await knock('Credentials.List', {});
-  return take_back ? waitsForTakeBack(take_back, anchor!) : inSheet({ title: say.takenBack, says: say.takenBackSays, others: [[t.understood, closeSheet]] });
+  return sayTakenBack();
+}
+
+function askSecond({ ticket, hint, recovery }: SecondFactor) {
+  const use = (proof: Proof) => takeBackWith({ ticket, proof });
+  inSheet({
+    title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => use({ answer })],
+    others: [recovery && [say.codeTo(recovery), () => byKnownAddress(inSheet, recovery, use, [], ticket), 'plain']],
+  });
+}
+
+/** sayTakenBack says how far this device has got. */
+export async function sayTakenBack() {
+  const { take_back, anchor, credentials = [] } = await knock('Credentials.List', {});
+  if (take_back) return waitsForTakeBack(take_back, anchor!);
+  const next = credentials.some((c) => c.way === 'SECOND_PASSWORD') ? say.secondStays : say.addSecond;
+  return inSheet({ title: say.takenBack, says: `${say.takenBackSays} ${next}`, others: [[t.understood, closeSheet]] });
+}
+
+/** inWords turns the refusals of a take-back into the person's language. Only the server's own words name the anchor. */
+export function inWords(no: Refused): never {
+  const words = no.code === 'conflict' ? say.otherAccount : no.message.startsWith('this is in no account') && say.noAnchor;
+  const needs = no.code === 'denied' && /^this needs (.+)/.exec(no.message)?.[1];
+  throw needs ? new Refused(no.code, say.needs(needs === 'your password' ? say.ways.PASSWORD : needs)) : words ? new Refused(no.code, words) : no;
 }
 
 /** waitsForTakeBack says what is about to happen. On another device than the one that has asked, it is a warning. */
 export function waitsForTakeBack({ at, here }: TakeBackItem, anchor: CredentialItem) {
   if (here) return inSheet({ title: say.takeBackWaits, says: say.takeBackWaitsSays(moment(at!)), others: [[t.understood, closeSheet]] });
   return inSheet({
-    title: say.wasItYou, says: say.takeBackWarning(nameOf(anchor), moment(at!)),
-    main: [say.stopTakeBack, () => stopTakeBack(anchor), 'bad'], others: [[say.itWasMe, closeSheet]],
+    title: say.wasItYou, says: `${say.takeBackWarning(nameOf(anchor), moment(at!))}\n\n${say.fasterHere}`,
+    main: [say.stopTakeBack, () => stopTakeBack(anchor), 'bad'], others: [[say.takeBackHere, () => takeBack(anchor)], [t.close, closeSheet, 'plain']],
   });
 }
 
 export const stopTakeBack = (anchor: CredentialItem) => prove(anchor, 'Credentials.StopTakeBack', stopWith);
 
-export const stopWith = (proof: Proof) => knock('Credentials.StopTakeBack', { proof, installation: installation() })
+export const stopWith = (proof: Proof) => knock('Credentials.StopTakeBack', { proof, installation: installation() }).catch(inWords)
   .then(() => inSheet({ title: say.takeBackStopped, says: say.takeBackStoppedSays, others: [[t.understood, closeSheet]] }));
 
 /** prove asks for a proof of the anchor. With another service it leaves the page, and attention.ts goes on. */

@@ -8,9 +8,10 @@ import type { Refused } from '../api/link.ts';
 import { forget, keep, random, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
 import { list, moment, t } from '../text/all.ts';
-import { newcomer } from './own.ts';
+import { newcomer, takenBack } from './own.ts';
 import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { Form, why, type Button, type Step } from './step.tsx';
+import { inWords } from './takeback.ts';
 import { say } from './words.ts';
 
 /** now is the step after the first one. */
@@ -53,7 +54,7 @@ function first(title: string, says: string): Step {
 function takeBack() {
   const choice = { take_back: true };
   show({
-    title: say.takeBack, says: `${say.useOldest}\n\n${say.takeBackSays}`, fields: [[names(), 'name']], main: [t.continue, (name) => onward(name, choice), 'bad'],
+    title: say.takeBack, says: `${say.useOldest} ${say.secureFirst}\n\n${say.takeBackSays}`, fields: [[names(), 'name']], main: [t.continue, (name) => onward(name, choice), 'bad'],
     others: [...services(choice), back()],
   });
 }
@@ -88,7 +89,9 @@ function signUp() {
 async function finish(request: FinishSignInRequest, provider?: string): Promise<string | undefined> {
   // The answer of another service works only once, so it is asked again.
   const again = (choice: FinishSignInRequest) => (provider ? toProvider(provider, 'SignIn.Finish', { ignore_former: request.ignore_former, ...choice }) : finish({ ...request, ...choice }));
-  const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true });
+  const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true })
+    .catch((no: Refused) => { if (request.take_back) inWords(no); throw no; });
+  if (tokens && request.take_back) location.replace(takenBack);
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {
@@ -109,7 +112,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
 }
 
 function second({ ticket, hint, recovery, passkey, take_back }: SecondFactor, first: FinishSignInRequest, again: (choice: FinishSignInRequest) => unknown) {
-  const use = (proof: Proof) => finish({ ticket, proof });
+  const use = (proof: Proof) => finish({ ticket, proof, take_back: first.take_back });
   const reset = async () => {
     const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
     show({ title: say.resetBegun, says: (number_only ? say.numberFreeAt : say.resetAt)(moment(reset_at!)), others: [back()] });

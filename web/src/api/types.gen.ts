@@ -499,7 +499,8 @@ export interface Methods {
   /**
    * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
    * If that was the anchor, it stays the anchor for a week.
-   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week.
+   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week, after which the
+   * old one is gone for good.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
@@ -3632,8 +3633,6 @@ export type SecurityEntryWhat =
   | 'SUSPENDED'
   | 'REINSTATED'
   | 'CREDENTIAL_REPLACED'
-  /** A former anchor has come back. detail: its label. */
-  | 'CHANGE_UNDONE'
   /** It has to wait. */
   | 'TAKE_BACK_BEGUN'
   | 'TAKE_BACK_STOPPED'
@@ -3943,8 +3942,8 @@ export interface FinishSignInRequest {
   request_id?: string;
   /**
    * Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
-   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, and a deletion
-   * that waits is taken back. A second password that is a week old is asked for, and stays. If this device has to
+   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
+   * that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
    * wait, the rest waits with it: see take_back in Credentials.List.
    */
   take_back?: boolean;
@@ -4068,7 +4067,7 @@ export interface FormerItem {
 
 /**
  * A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
- * can change a credential or delete the account. Warn of it on all other devices.
+ * can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
  */
 export interface TakeBackItem {
   /** Unix milliseconds. */
@@ -4172,7 +4171,8 @@ export interface RecognizeDeviceRequest {
   device_id?: string;
   /**
    * It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-   * credentials that they have added are removed, except a second password and the last way to sign in.
+   * credentials that they have added are removed, except a second password, the last way to sign in, and those of a
+   * device that was recognized before, or let in by a link.
    */
   stranger?: boolean;
 }

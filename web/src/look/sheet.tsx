@@ -33,7 +33,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   }, []);
   return (
     <dialog class="over card" ref={box} aria-label={title} onInput={() => { typed.current = true; }} onClick={(e) => { if (e.target === box.current && !typed.current) closeSheet(); }}>
-      <header class="bar"><h2 class="grow cut">{title}</h2><button class="icon" aria-label={t.close} onClick={closeSheet}><Icon name="x" /></button></header>
+      <header class="bar"><h2 class="grow">{title}</h2><button class="icon" aria-label={t.close} onClick={closeSheet}><Icon name="x" /></button></header>
       {children}
     </dialog>
   );

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./changes-DdKf3Sam.js";

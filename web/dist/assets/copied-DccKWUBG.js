@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./copied-1t5hAxR0.js";

@@ -1,0 +1,1 @@
+export{n as askRemove}from"./list-D2XEoZ6u.js";
