@@ -79,12 +79,15 @@ func restoreErased(from, to string) (found bool, err error) {
 	return true, writeErased(filepath.Join(to, erasedFile), formatErased(people))
 }
 
-// readErased returns each line of several lists once. It returns nil if all files are missing or have no bytes.
+// readErased returns each line of several lists once. It returns nil if all files are missing.
 func readErased(paths ...string) (people []erased, err error) {
-	read := map[string]bool{"": true} // Copies are nearly always the same.
+	read := map[string]bool{} // Copies are nearly always the same.
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
 		if read[string(text)] {
@@ -107,6 +110,9 @@ func eachOnce(people []erased) []erased {
 }
 
 func parseErased(text string) ([]erased, error) {
+	if text == "" { // Even a list of nobody has its checksum.
+		return nil, errors.New("it is empty")
+	}
 	if strings.HasPrefix(text, checksumWord) {
 		_, lines, _ := strings.Cut(text, "\n")
 		if text != withChecksum(lines) {

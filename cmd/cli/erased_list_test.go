@@ -105,7 +105,7 @@ func TestAnyDamageToTheListIsFound(t *testing.T) {
 		text[bit/8] ^= 1 << (bit % 8)
 		damaged = append(damaged, text)
 	}
-	for size := 1; size < len(whole); size++ {
+	for size := range len(whole) {
 		damaged = append(damaged, whole[:size])
 	}
 	for _, text := range damaged {
