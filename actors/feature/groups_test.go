@@ -128,6 +128,57 @@ func TestNobodyGetsARoleInAClosedGroupFromSomebodyWhomTheyHaveBlocked(t *testing
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_MEMBER})
 }
 
+func TestNobodyInheritsAClosedGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+	for _, how := range []string{"joined", "wrote", "silent"} {
+		s := newServer(t)
+		ann, eve := s.signUp("ann"), s.signUp("eve")
+		if how != "joined" {
+			s.openDirect(ann, eve)
+		}
+		id := s.club(eve, "ann")
+		switch how {
+		case "joined":
+			s.enter(ann, id)
+		case "wrote":
+			s.send(ann, id, "stop adding me")
+		}
+		s.block(ann, eve)
+		if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+			t.Errorf("%s: eve has left it to ann", how)
+		}
+	}
+}
+
+func TestWhoHasBlockedTheirAdderGetsNoRoleThroughASecondAccount(t *testing.T) {
+	for _, way := range []string{"gives a role", "leaves", "opens", "is known to ann"} {
+		s := newServer(t)
+		ann, eve, alt := s.signUp("ann"), s.signUp("eve"), s.signUp("alt")
+		s.openDirect(ann, eve)
+		s.openDirect(alt, eve)
+		id := s.club(eve, "ann", "alt")
+		s.send(ann, id, "stop adding me")
+		raise := &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN}
+		if way == "opens" {
+			do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", raise)
+		}
+		s.block(ann, eve)
+		do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "alt", Role: pb.Role_OWNER})
+		do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+		method, req := "Groups.SetRole", entity.Message(raise)
+		switch way {
+		case "leaves":
+			method, req = "Groups.Leave", &pb.LeaveRequest{ConversationId: id}
+		case "opens":
+			method, req = "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
+		case "is known to ann":
+			s.openDirect(ann, alt)
+		}
+		if _, refused := s.try(alt, method, req); (refused == nil) != (way == "is known to ann") {
+			t.Errorf("the second account %s, and gets %v", way, refused)
+		}
+	}
+}
+
 func TestADeclinedInvitationReturnsOnlyFromSomebodyElse(t *testing.T) {
 	s := newServer(t)
 	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")

@@ -56,31 +56,30 @@ func bequeath(tx *entity.Tx, leaving *pb.Member) bool {
 }
 
 // heirOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
-// where strangers would see them. Nor is somebody there who has blocked the owner.
-func heirOf(tx *entity.Tx, owner *pb.Member) (heir string) {
-	var asks []*pb.PersonStandingRequest
+// where strangers would see them. Nobody inherits who has blocked the owner, or whoever has added them.
+func heirOf(tx *entity.Tx, owner *pb.Member) string {
+	var active, silent []string
 	for user := range heirs(tx) {
 		switch {
-		case user == owner.UserId:
-		case !takesPart(tx, user):
-			if heir == "" && !showsRoles(tx) {
-				heir = user
-			}
-		case !showsRoles(tx):
-			return user
-		default:
-			asks = append(asks, &pb.PersonStandingRequest{UserId: user, Towards: owner.UserId})
+		case user == owner.UserId || slices.Contains(active, user):
+		case takesPart(tx, user):
+			active = append(active, user)
+		case !showsRoles(tx) && len(silent) < heirsAsked && !slices.Contains(silent, user):
+			silent = append(silent, user)
 		}
-		if len(asks) == heirsAsked {
+		if len(active) == heirsAsked {
 			break
 		}
 	}
-	for i, one := range entity.AskAll[*pb.PersonStandingResponse](tx, asks) {
-		if !one.Reply.GetBlocks() { // Also without an answer: a failure must not dissolve the conversation.
-			return asks[i].UserId
+	asked := append(active, silent...)
+	asked = asked[:min(len(asked), heirsAsked)]
+	unwilling := blockers(tx, asked, owner.UserId)
+	for _, user := range asked {
+		if !slices.Contains(unwilling, user) {
+			return user
 		}
 	}
-	return heir
+	return ""
 }
 
 // heirs yields the admins, beginning with the one who has been there for the longest time. In a group, the

@@ -150,7 +150,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		}
 	}
 	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !mayShowAdmins(tx, me) {
-		return nil, entity.Errorf(entity.Denied, "the group cannot be opened while somebody has a role who has never written in it")
+		return nil, entity.Errorf(entity.Denied, "the group cannot be opened while somebody has a role who was added and has not chosen to take part")
 	}
 	info := conversation.Info.Edit(tx)
 	apply(info, req)
