@@ -1547,7 +1547,7 @@ func (x *AccountIdle) GetErasedAt() int64 {
 // names it.
 type Trace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Favours       bool                   `protobuf:"varint,1,opt,name=favours,proto3" json:"favours,omitempty"`   // The entity is a person who is a contact of the user, or has an exception that allows something.
+	Favours       bool                   `protobuf:"varint,1,opt,name=favours,proto3" json:"favours,omitempty"`   // The entity is a person who is a contact of the user, has an exception that allows something, or is a Poser.
 	Favoured      bool                   `protobuf:"varint,2,opt,name=favoured,proto3" json:"favoured,omitempty"` // The same, the other way round.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

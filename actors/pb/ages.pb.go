@@ -1594,6 +1594,86 @@ func (*RejudgeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
 }
 
+type ReviewFavouringRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFavouringRequest) Reset() {
+	*x = ReviewFavouringRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFavouringRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFavouringRequest) ProtoMessage() {}
+
+func (x *ReviewFavouringRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFavouringRequest.ProtoReflect.Descriptor instead.
+func (*ReviewFavouringRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ReviewFavouringRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewFavouringResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewFavouringResponse) Reset() {
+	*x = ReviewFavouringResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewFavouringResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewFavouringResponse) ProtoMessage() {}
+
+func (x *ReviewFavouringResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewFavouringResponse.ProtoReflect.Descriptor instead.
+func (*ReviewFavouringResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
+}
+
 // AgeChanged says that the server knows another age band of the user: they, or their app, have
 // said it, or they have grown older. It also comes if an adult turns out to have posed as a minor earlier.
 type AgeChanged struct {
@@ -1606,7 +1686,7 @@ type AgeChanged struct {
 
 func (x *AgeChanged) Reset() {
 	*x = AgeChanged{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1698,7 @@ func (x *AgeChanged) String() string {
 func (*AgeChanged) ProtoMessage() {}
 
 func (x *AgeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1711,7 @@ func (x *AgeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeChanged.ProtoReflect.Descriptor instead.
 func (*AgeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AgeChanged) GetBand() AgeBand {
@@ -1669,7 +1749,7 @@ type Age struct {
 
 func (x *Age) Reset() {
 	*x = Age{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1761,7 @@ func (x *Age) String() string {
 func (*Age) ProtoMessage() {}
 
 func (x *Age) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1774,7 @@ func (x *Age) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Age.ProtoReflect.Descriptor instead.
 func (*Age) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Age) GetBand() AgeBand {
@@ -1746,6 +1826,43 @@ func (x *Age) GetMinorUntil() int64 {
 	return 0
 }
 
+// A Poser is an adult who has posed as a minor, and had a tie with the user, who was one.
+type Poser struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Poser) Reset() {
+	*x = Poser{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Poser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Poser) ProtoMessage() {}
+
+func (x *Poser) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Poser.ProtoReflect.Descriptor instead.
+func (*Poser) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
+}
+
 // An AgeRefusal belongs to a device. It does not say who has used the device.
 type AgeRefusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1756,7 +1873,7 @@ type AgeRefusal struct {
 
 func (x *AgeRefusal) Reset() {
 	*x = AgeRefusal{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1885,7 @@ func (x *AgeRefusal) String() string {
 func (*AgeRefusal) ProtoMessage() {}
 
 func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1898,7 @@ func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeRefusal.ProtoReflect.Descriptor instead.
 func (*AgeRefusal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AgeRefusal) GetUntil() int64 {
@@ -1803,7 +1920,7 @@ type AgeReport struct {
 
 func (x *AgeReport) Reset() {
 	*x = AgeReport{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1815,7 +1932,7 @@ func (x *AgeReport) String() string {
 func (*AgeReport) ProtoMessage() {}
 
 func (x *AgeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1945,7 @@ func (x *AgeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeReport.ProtoReflect.Descriptor instead.
 func (*AgeReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AgeReport) GetUserId() string {
@@ -1864,7 +1981,7 @@ type AgeDoubt struct {
 
 func (x *AgeDoubt) Reset() {
 	*x = AgeDoubt{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1993,7 @@ func (x *AgeDoubt) String() string {
 func (*AgeDoubt) ProtoMessage() {}
 
 func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +2006,7 @@ func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeDoubt.ProtoReflect.Descriptor instead.
 func (*AgeDoubt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AgeDoubt) GetReports() []*AgeReportsResponse_Report {
@@ -1926,7 +2043,7 @@ type DoubtedPerson struct {
 
 func (x *DoubtedPerson) Reset() {
 	*x = DoubtedPerson{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +2055,7 @@ func (x *DoubtedPerson) String() string {
 func (*DoubtedPerson) ProtoMessage() {}
 
 func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +2068,7 @@ func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoubtedPerson.ProtoReflect.Descriptor instead.
 func (*DoubtedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DoubtedPerson) GetUserId() string {
@@ -1994,7 +2111,7 @@ type AgeReportsResponse_Report struct {
 
 func (x *AgeReportsResponse_Report) Reset() {
 	*x = AgeReportsResponse_Report{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2123,7 @@ func (x *AgeReportsResponse_Report) String() string {
 func (*AgeReportsResponse_Report) ProtoMessage() {}
 
 func (x *AgeReportsResponse_Report) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2259,10 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x0eRejudgeRequest\x12\x16\n" +
 	"\x06people\x18\x01 \x03(\tR\x06people\x12\x14\n" +
 	"\x05posed\x18\x02 \x01(\bR\x05posed\"\x11\n" +
-	"\x0fRejudgeResponse\"g\n" +
+	"\x0fRejudgeResponse\"0\n" +
+	"\x16ReviewFavouringRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x19\n" +
+	"\x17ReviewFavouringResponse\"g\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1a\n" +
@@ -2156,7 +2276,8 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
 	"was_frozen\x18\x06 \x01(\bR\twasFrozen\x12\x1f\n" +
 	"\vminor_until\x18\a \x01(\x03R\n" +
-	"minorUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"\x89\x01\n" +
+	"minorUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"=\n" +
+	"\x05Poser:4\x9a\xb5\x180\b\xd5\x01\x1a\"to protect them if they are minors0\x01@\x01J\x01\x03X\x01\"\x89\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbc\x01\n" +
@@ -2178,8 +2299,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\xd1\n" +
-	"\n" +
+	"\x05ADULT\x10\x042\xb5\v\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12E\n" +
@@ -2197,7 +2317,8 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x05Unsay\x12\x18.kith.v1.UnsayAgeRequest\x1a\x19.kith.v1.UnsayAgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12E\n" +
 	"\x04Turn\x12\x17.kith.v1.TurnAgeRequest\x1a\x18.kith.v1.TurnAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12J\n" +
-	"\aRejudge\x12\x17.kith.v1.RejudgeRequest\x1a\x18.kith.v1.RejudgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\aRejudge\x12\x17.kith.v1.RejudgeRequest\x1a\x18.kith.v1.RejudgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12b\n" +
+	"\x0fReviewFavouring\x12\x1f.kith.v1.ReviewFavouringRequest\x1a .kith.v1.ReviewFavouringResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
 	"\fRefuseDevice\x12\x1c.kith.v1.RefuseDeviceRequest\x1a\x1d.kith.v1.RefuseDeviceResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12c\n" +
 	"\rDeviceRefusal\x12\x1d.kith.v1.DeviceRefusalRequest\x1a\x1e.kith.v1.DeviceRefusalResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2214,7 +2335,7 @@ func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_ages_ages_proto_goTypes = []any{
 	(AgeBand)(0),                      // 0: kith.v1.AgeBand
 	(*DeclareAgeRequest)(nil),         // 1: kith.v1.DeclareAgeRequest
@@ -2249,25 +2370,28 @@ var file_actors_feature_ages_ages_proto_goTypes = []any{
 	(*DeviceRefusalResponse)(nil),     // 30: kith.v1.DeviceRefusalResponse
 	(*RejudgeRequest)(nil),            // 31: kith.v1.RejudgeRequest
 	(*RejudgeResponse)(nil),           // 32: kith.v1.RejudgeResponse
-	(*AgeChanged)(nil),                // 33: kith.v1.AgeChanged
-	(*Age)(nil),                       // 34: kith.v1.Age
-	(*AgeRefusal)(nil),                // 35: kith.v1.AgeRefusal
-	(*AgeReport)(nil),                 // 36: kith.v1.AgeReport
-	(*AgeDoubt)(nil),                  // 37: kith.v1.AgeDoubt
-	(*DoubtedPerson)(nil),             // 38: kith.v1.DoubtedPerson
-	(*AgeReportsResponse_Report)(nil), // 39: kith.v1.AgeReportsResponse.Report
+	(*ReviewFavouringRequest)(nil),    // 33: kith.v1.ReviewFavouringRequest
+	(*ReviewFavouringResponse)(nil),   // 34: kith.v1.ReviewFavouringResponse
+	(*AgeChanged)(nil),                // 35: kith.v1.AgeChanged
+	(*Age)(nil),                       // 36: kith.v1.Age
+	(*Poser)(nil),                     // 37: kith.v1.Poser
+	(*AgeRefusal)(nil),                // 38: kith.v1.AgeRefusal
+	(*AgeReport)(nil),                 // 39: kith.v1.AgeReport
+	(*AgeDoubt)(nil),                  // 40: kith.v1.AgeDoubt
+	(*DoubtedPerson)(nil),             // 41: kith.v1.DoubtedPerson
+	(*AgeReportsResponse_Report)(nil), // 42: kith.v1.AgeReportsResponse.Report
 }
 var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
-	38, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
+	41, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
 	0,  // 3: kith.v1.AgeReportsResponse.band:type_name -> kith.v1.AgeBand
-	39, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	42, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	0,  // 5: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
-	38, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
+	41, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
 	0,  // 7: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
 	0,  // 8: kith.v1.Age.band:type_name -> kith.v1.AgeBand
-	39, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	42, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	1,  // 10: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
 	3,  // 11: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
 	5,  // 12: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
@@ -2282,26 +2406,28 @@ var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	23, // 21: kith.v1.Ages.Unsay:input_type -> kith.v1.UnsayAgeRequest
 	25, // 22: kith.v1.Ages.Turn:input_type -> kith.v1.TurnAgeRequest
 	31, // 23: kith.v1.Ages.Rejudge:input_type -> kith.v1.RejudgeRequest
-	27, // 24: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
-	29, // 25: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
-	2,  // 26: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
-	4,  // 27: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
-	6,  // 28: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
-	8,  // 29: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
-	10, // 30: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
-	12, // 31: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
-	14, // 32: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
-	16, // 33: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
-	18, // 34: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
-	20, // 35: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
-	22, // 36: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
-	24, // 37: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
-	26, // 38: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
-	32, // 39: kith.v1.Ages.Rejudge:output_type -> kith.v1.RejudgeResponse
-	28, // 40: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
-	30, // 41: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
-	26, // [26:42] is the sub-list for method output_type
-	10, // [10:26] is the sub-list for method input_type
+	33, // 24: kith.v1.Ages.ReviewFavouring:input_type -> kith.v1.ReviewFavouringRequest
+	27, // 25: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
+	29, // 26: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
+	2,  // 27: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
+	4,  // 28: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
+	6,  // 29: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
+	8,  // 30: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
+	10, // 31: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
+	12, // 32: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
+	14, // 33: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
+	16, // 34: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
+	18, // 35: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
+	20, // 36: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
+	22, // 37: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
+	24, // 38: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
+	26, // 39: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
+	32, // 40: kith.v1.Ages.Rejudge:output_type -> kith.v1.RejudgeResponse
+	34, // 41: kith.v1.Ages.ReviewFavouring:output_type -> kith.v1.ReviewFavouringResponse
+	28, // 42: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
+	30, // 43: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
+	27, // [27:44] is the sub-list for method output_type
+	10, // [10:27] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -2319,7 +2445,7 @@ func file_actors_feature_ages_ages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   39,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

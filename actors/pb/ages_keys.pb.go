@@ -3,6 +3,25 @@
 
 package pb
 
+// PoserKey is the key of a row of Poser.
+type PoserKey struct {
+	User uint64
+}
+
+// Row says which rows have such keys.
+func (PoserKey) Row() *Poser { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k PoserKey) AppendTo(b Key) Key {
+	return b.U64(k.User)
+}
+
+// TakeFrom splits off a leading key.
+func (PoserKey) TakeFrom(b Key) (k PoserKey, rest Key) {
+	k.User, b = b.TakeU64()
+	return k, b
+}
+
 // AgeReportKey is the key of a row of AgeReport.
 type AgeReportKey struct {
 	User uint64

@@ -169,7 +169,7 @@ const (
 	Reason_BLOCKED            Reason = 2 // The person has blocked them.
 	Reason_EXCEPTION          Reason = 3 // The person has made an exception for them.
 	Reason_RULE               Reason = 4 // The audience that the person has chosen, or the default.
-	Reason_MINOR              Reason = 5 // The audience is smaller than that, because the person is a minor.
+	Reason_MINOR              Reason = 5 // The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them.
 )
 
 // Enum value maps for Reason.

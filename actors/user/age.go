@@ -8,10 +8,12 @@ import (
 	"kith/actors/pb"
 )
 
-// What is known about the age of the user, and who doubts it. Only the feature ages writes these.
+// What is known about the age of the user, who doubts it, and who has posed as a minor to them. Only the
+// feature ages writes these.
 var (
 	Ages      = entity.OneRow[pb.Age]()
 	AgeDoubts = entity.OneRow[pb.AgeDoubt]()
+	Posers    = entity.TableBy[pb.PoserKey]()
 )
 
 // These settings say how old the users of a tenant are.

@@ -47,7 +47,7 @@ type Decision struct {
 // is the only place where that is decided, so all features must call it. It judges people who
 // come new: what already exists between two people is changed only by a block.
 //
-// It reads three to seven rows, see BenchmarkMay.
+// It reads three to nine rows, see BenchmarkMay.
 func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	rule := ruleFor(v, act)
 	audience, reason := audienceOf(v, act, rule)
@@ -56,6 +56,9 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	}
 	if b := blocked(v, other.Caller); b != nil {
 		return Decision{false, pb.Reason_BLOCKED, audience, b.At}
+	}
+	if hasPosed(v, other.Caller) {
+		return Decision{false, pb.Reason_MINOR, audience, 0}
 	}
 	if rule.GetExceptions() > 0 { // Most people make none, so this saves a row.
 		e, ok := Exceptions.Get(v, pb.PrivacyExceptionKey{Act: uint32(act), User: other.Number})
@@ -67,6 +70,16 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 		return May(v, other, pb.Act_SEE_PROFILE)
 	}
 	return Decision{belongs(v, other, audience), reason, audience, 0}
+}
+
+// hasPosed reports whether the user is a minor to whom somebody has posed as one. Then nothing lets them
+// through, except a new friendship, for which only the minor can ask. To delete contacts and exceptions would not be
+// enough: an address book brings a contact back, and a rule that a minor has opened names nobody.
+func hasPosed(v entity.Viewer, other entity.Caller) bool {
+	if !Minor(v) || !Posers.Has(v, pb.PoserKey{User: other.Number}) {
+		return false
+	}
+	return !belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_FRIENDS)
 }
 
 // likePicture reports whether the rule for the picture decides about an act.
@@ -156,7 +169,7 @@ func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
 
 // IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
-	return belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other)
+	return belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !hasPosed(v, other)
 }
 
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
@@ -203,5 +216,5 @@ func Approached(v entity.Viewer, other Other, act pb.Act) Approach {
 // Ordinarily reports whether somebody could do something if the user had neither blocked nor
 // excepted them. Whoever was blocked must not notice a difference to this.
 func Ordinarily(v entity.Viewer, other Other, act pb.Act) bool {
-	return belongs(v, other, AudienceOf(v, act))
+	return belongs(v, other, AudienceOf(v, act)) && !hasPosed(v, other.Caller)
 }

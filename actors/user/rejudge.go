@@ -9,7 +9,8 @@ import (
 
 // A feature that ties two people together does two things about wrong ages. After an AgeChanged that is
 // Rejudged, it passes all with whom the user has such a tie to Rejudge. Before a RejudgeRequest, it ends its
-// ties with those whom Unfit returns, no matter which feature has named them.
+// ties with those whom Unfit returns, no matter which feature has named them. What only allows something to
+// somebody, such as a contact, needs neither: May lets nobody through who has posed to the user.
 
 // RejudgedAtOnce is the number of people in one request. Each takes up to 30 rows and five tells.
 const RejudgedAtOnce = 25

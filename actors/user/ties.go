@@ -6,10 +6,10 @@ import (
 )
 
 // A contact and an exception allow something to a user id, and must end when the person who has it is
-// erased. So for as long as there is one, each of the two has a trace of the other: a tie. No method
-// shows it, and no event says that it has changed.
+// erased, as must the note that they have posed. So for as long as there is one, each of the two has a
+// trace of the other: a tie. No method shows it, and no event says that it has changed.
 
-// Retie must be called after the user's contacts or exceptions have changed for the person with a
+// Retie must be called after the user's contacts, exceptions or posers have changed for the person with a
 // user number. It sends at most one tell.
 func Retie(tx *entity.Tx, other uint64) {
 	now := favours(tx, other)
@@ -22,7 +22,7 @@ func Retie(tx *entity.Tx, other uint64) {
 }
 
 func favours(v entity.Viewer, other uint64) bool {
-	if Contacts.Has(v, pb.SavedContactKey{User: other}) {
+	if Contacts.Has(v, pb.SavedContactKey{User: other}) || Posers.Has(v, pb.PoserKey{User: other}) {
 		return true
 	}
 	for key := range Rules.Scan(v, nil) {

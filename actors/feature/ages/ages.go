@@ -18,6 +18,9 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(turn),
 	entity.Command(rejudge),
+	entity.After(ageChanged),
+	entity.Command(reviewFavouring),
+	entity.Before(poserErased),
 
 	entity.Command(report),
 	entity.Command(doubt),

@@ -40,16 +40,61 @@ func ofAgeEarlier(known *pb.Age, born time.Time) bool {
 }
 
 // rejudge passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
-// the hooks of the features have done the work: see user.Unfit.
+// the hooks of the features have ended the ties (see user.Unfit), and it notes who has posed.
 func rejudge(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
-	account, here := user.Accounts.Get(tx)
-	if !here || req.Posed || user.Minor(tx) {
-		return &pb.RejudgeResponse{}, nil
-	}
 	for _, id := range req.People {
-		if other := entity.User(tx.Self().Tenant, id); other != tx.Self() {
-			tx.Tell(other, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
+		switch other := entity.User(tx.Self().Tenant, id); {
+		case other == tx.Self():
+		case req.Posed && user.Minor(tx):
+			user.Posers.Put(tx, pb.PoserKey{User: other.ID}, &pb.Poser{})
+			user.Retie(tx, other.ID)
+		case !req.Posed:
+			confess(tx, other)
 		}
 	}
 	return &pb.RejudgeResponse{}, nil
+}
+
+// confess tells somebody that the user has posed, unless the user is a minor.
+func confess(tx *entity.Tx, to entity.Ref) {
+	if account, here := user.Accounts.Get(tx); here && !user.Minor(tx) {
+		tx.Tell(to, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
+	}
+}
+
+func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if changed.Rejudged && !user.Minor(tx) {
+		tx.Continue(&pb.ReviewFavouringRequest{})
+	}
+	return nil
+}
+
+// reviewFavouring tells some of the people who have the user as a contact or an exception. Only traces lead to them.
+func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
+	after, limit, err := entity.Paging(tx, req.Cursor, user.RejudgedAtOnce)
+	if err != nil {
+		return nil, err
+	}
+	tenant, rows := tx.Self().Tenant, 0
+	for key, trace := range user.Traces.ScanAfter(tx, nil, pb.TraceKey{Entity: pb.Entity{Tenant: uint32(tenant), Kind: pb.Kind_USER, Number: after}}) {
+		if key.Entity.Kind != pb.Kind_USER {
+			break
+		}
+		if trace.Favoured {
+			confess(tx, entity.Ref{Tenant: tenant, Kind: pb.Kind_USER, ID: key.Entity.Number})
+		}
+		if rows++; rows == limit {
+			tx.Continue(&pb.ReviewFavouringRequest{Cursor: entity.Cursor(key.Entity.Number)})
+			break
+		}
+	}
+	return &pb.ReviewFavouringResponse{}, nil
+}
+
+// poserErased makes the next person with the id of a poser an ordinary stranger.
+func poserErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+	if key := (pb.PoserKey{User: req.User}); user.Posers.Has(tx, key) {
+		user.Posers.Delete(tx, key)
+	}
+	return nil
 }

@@ -28,6 +28,7 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Query(list),
 	entity.After(grown),
 	entity.After(younger),
+	entity.After(posed),
 	entity.After(erased),
 	entity.Before(relativeErased),
 }, Trial: entity.Trial{
@@ -117,6 +118,19 @@ func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
 		wards.DeleteAll(tx, nil)
 		tx.Emit(&pb.WardsChanged{})
 	}
+	return nil
+}
+
+// posed names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
+func posed(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if !changed.Rejudged || user.Minor(tx) {
+		return nil
+	}
+	var people []string
+	for _, w := range wards.Scan(tx, nil) {
+		people = append(people, w.UserId)
+	}
+	user.Rejudge(tx, tx.Self(), people)
 	return nil
 }
 

@@ -309,7 +309,7 @@ export interface Methods {
    * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
    * place, or else a member. A channel needs such an admin. Somebody who was only added and has never
    * written inherits no channel or open group, and another group only if there is no other heir.
-   * Nor does somebody inherit a channel or an open group who has blocked the caller.
+   * Nobody inherits who has blocked the caller, or whoever has added them.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
@@ -328,7 +328,8 @@ export interface Methods {
    * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
    * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
    * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
-   * Nobody gets a higher role from somebody whom they have blocked.
+   * Nobody gets a higher role from somebody whom they have blocked. Whoever has blocked the person who added them
+   * gets one only from somebody who could add them.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */
@@ -1293,7 +1294,7 @@ export type Reason =
   | 'EXCEPTION'
   /** The audience that the person has chosen, or the default. */
   | 'RULE'
-  /** The audience is smaller than that, because the person is a minor. */
+  /** The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them. */
   | 'MINOR';
 
 /** A PrivacyException allows or refuses an act to one person, whatever the audience is. */
