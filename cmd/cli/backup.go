@@ -61,7 +61,7 @@ type RestoreCmd struct {
 	FilesDir  string `placeholder:"DIR" help:"Where the new server has its files (files.dir). Default: files in DEST."`
 	FilesFrom string `placeholder:"DIR" help:"Where the stopped server has its files (files.dir). Default: files in SRC."`
 
-	NoVerify bool `help:"Do not check for damage first."`
+	NoVerify bool `help:"Do not check for damage and lost files first."`
 	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
 	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
 	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
@@ -165,7 +165,7 @@ signed in again, old passwords and revoked server keys work, and requests to del
 Tell your users, and look at kith key list.`
 
 func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
-	report, err := verify(from, terminal, func(entity.Problem, int) error { return nil }, 1)
+	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
 	if err != nil || report.OK {
 		return err
 	}

@@ -12,7 +12,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
 	"kith/gateway/console"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/keyfile"
 	"kith/storage"
@@ -37,10 +40,14 @@ func (o operator) copyAll(dir string) (done httpapi.BackupFiles, err error) {
 		}
 		return err
 	})
+	size := filepath.Join(dir, console.BackupFileBytes)
+	if err == nil {
+		err = keyfile.MakeFolder(filepath.Dir(size))
+	}
 	if err != nil {
 		return done, err
 	}
-	return done, keyfile.Replace(filepath.Join(dir, console.BackupFileBytes), fmt.Appendln(nil, done.Bytes))
+	return done, keyfile.Replace(size, fmt.Appendln(nil, done.Bytes))
 }
 
 // copyObjects copies the objects that the rows of a backup name, and no others: after a restore no erasure
@@ -85,9 +92,53 @@ func backupFilesText(f httpapi.BackupFiles) string {
 	return text
 }
 
+// verifyObjects reports each object that the rows of a store need, and that is missing beside it or too short.
+// It returns false if they need some that are kept in another place: in S3, or in the files.dir of a server.
+func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
+	dir, err := objectsBeside(store, filesDir)
+	if err != nil {
+		return false, err
+	}
+	_, unnoted := os.Stat(filepath.Join(store, console.BackupFileBytes))
+	here := unnoted == nil || filesDir != "" || dir != "" && hasAnyFile(dir)
+	var source objects.Store
+	if dir != "" {
+		if source, err = objects.Folder(dir); err != nil {
+			return false, err
+		}
+	}
+	checked, reported := true, map[string]bool{}
+	err = feature.Objects(registry, rows, func(o feature.Object) error {
+		switch name := files.Name(o.Tenant, o.Name); {
+		case o.Bytes == 0 || reported[name]:
+		case !here:
+			checked = false
+		default:
+			if err := requireObject(source, name, int64(o.Bytes)); err != nil {
+				reported[name] = true
+				problem(entity.Problem{Text: fmt.Sprintf("the object %s of a file is lost: %v", name, err)})
+			}
+		}
+		return nil
+	})
+	return checked && err == nil, err
+}
+
+// requireObject returns an error unless a store, which may be nil, has so many bytes of an object.
+func requireObject(source objects.Store, name string, bytes int64) error {
+	if source == nil {
+		return errors.New("there is no folder with objects")
+	}
+	r, err := source.Open(context.Background(), name, 0, bytes)
+	if err != nil {
+		return err
+	}
+	return r.Close()
+}
+
 // restoreFiles copies the objects that lie beside a store.
 func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done httpapi.BackupFiles, err error) {
-	from, err := c.objectsBeside(store)
+	from, err := objectsBeside(store, c.FilesFrom)
 	if err != nil {
 		return done, err
 	}
@@ -138,9 +189,10 @@ func unreadable(source objects.Store, name string, bytes int64) bool {
 }
 
 // objectsBeside returns the folder with the objects of a backup or of a data folder's store, or "" if it has none.
-func (c *RestoreCmd) objectsBeside(store string) (string, error) {
-	if c.FilesFrom != "" {
-		dir := filepath.Join(c.FilesFrom, objectsFolder)
+// filesDir is the folder for files, if the operator has named one.
+func objectsBeside(store, filesDir string) (string, error) {
+	if filesDir != "" {
+		dir := filepath.Join(filesDir, objectsFolder)
 		_, err := os.Stat(dir)
 		return dir, err
 	}

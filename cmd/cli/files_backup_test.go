@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -154,6 +155,46 @@ func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
 	backup, said := s.backUp(t, "now")
 	if awaitObjects(t, filepath.Join(backup, filesFolder), "kept"); !strings.Contains(said, "has lost 1 more") {
 		t.Errorf("kith backup printed %s", said)
+	}
+}
+
+func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
+	s := serve(t, filepath.Join(t.TempDir(), "data"), "files.dir="+t.TempDir())
+	s.store(t, "ann", "a", "kept")
+	s.store(t, "ann", "b", "harmed")
+	s.sharer(t, "ann").begins(9)
+	s.settled()
+	for name, c := range map[string]struct {
+		harm func(dir, object string) error
+		want string
+	}{
+		"whole": {func(_, _ string) error { return nil }, "problems: 0"},
+		"one":   {func(_, object string) error { return os.Remove(object) }, "problems: 1"},
+		"all":   {func(dir, _ string) error { return os.RemoveAll(dir) }, "problems: 2"},
+		"shorter": {func(_, object string) error {
+			return errors.Join(os.Remove(object), os.WriteFile(object, []byte("h"), 0o600))
+		}, "problems: 1"},
+	} {
+		backup, _ := s.backUp(t, name)
+		dir := filepath.Join(backup, filesFolder)
+		must(t, c.harm(dir, objectFiles(t, dir)["harmed"]))
+		var out bytes.Buffer
+		if err := (&VerifyCmd{Dir: backup, Most: 9}).run(&out, io.Discard); (err == nil) != (name == "whole") || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: verify says %q and %v, want %s", name, &out, err, c.want)
+		}
+		if err := restore(backup, s.withKeys(t)); (err == nil) != (name == "whole") {
+			t.Errorf("%s: restore says %v", name, err)
+		}
+		must(t, (&RestoreCmd{Src: backup, Dest: s.withKeys(t), NoVerify: true}).run(io.Discard, io.Discard))
+	}
+	s.end(t)
+	var out bytes.Buffer
+	if err := (&VerifyCmd{Dir: s.dir}).run(&out, io.Discard); err != nil || !strings.Contains(out.String(), "were not checked") {
+		t.Errorf("with the files in another place, verify says %q and %v", &out, err)
+	}
+	must(t, os.Remove(objectFiles(t, s.config.filesDir())["harmed"]))
+	if err := (&RestoreCmd{Src: s.dir, Dest: s.withKeys(t), FilesFrom: s.config.filesDir()}).run(io.Discard, io.Discard); err == nil {
+		t.Error("a restore with --files-from does not notice a lost file")
 	}
 }
 

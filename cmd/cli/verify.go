@@ -29,8 +29,9 @@ func (VerifyCmd) Help() string {
 
 It reads every row and changes nothing. It reports missing events, rows that cannot be read, wrong counts, and
 internal commands that can never be delivered. If the disk has damaged a file, it names the file and the
-conversations, and continues after the damage. The exit code is 1 if there are problems. It does not look at the
-files of people: kith files check does that, on a running server.`
+conversations, and continues after the damage. It also reports the files of people that are missing or truncated, if
+they belong in the backup or the data folder. For those in S3 or in files.dir, run kith files check on a running server.
+The exit code is 1 if there are problems.`
 }
 
 // Run verifies.
@@ -43,6 +44,8 @@ type verifyReport struct {
 	Counts   entity.Verified `json:"counts"`
 	Damaged  bool            `json:"damaged"`  // a part cannot be read
 	Problems []verifyProblem `json:"problems"` // the first ones
+
+	FilesChecked bool `json:"files_checked"` // all objects that the rows need were looked for
 }
 
 type verifyProblem struct {
@@ -55,7 +58,7 @@ func (c *VerifyCmd) run(out, terminal io.Writer) error {
 	if err != nil {
 		return err
 	}
-	report, err := verify(dir, terminal, func(p entity.Problem, n int) error {
+	report, err := verify(dir, "", terminal, func(p entity.Problem, n int) error {
 		if c.JSON || n > c.Most {
 			return nil
 		}
@@ -69,8 +72,12 @@ func (c *VerifyCmd) run(out, terminal io.Writer) error {
 	if c.JSON {
 		err = printJSON(out, report)
 	} else {
-		_, err = fmt.Fprintf(out, "%s: %d entities, %d events, %d rows, %d timers, %d tells pending, %d dead letters; problems: %d\n",
-			dir, report.Counts.Entities, report.Counts.Events, report.Counts.Rows, report.Counts.Timers, report.Counts.Tells, report.Counts.DeadLetters, n)
+		note := ""
+		if report.OK && !report.FilesChecked {
+			note = "The files of people were not checked, because they are in another place: run kith files check on the running server.\n"
+		}
+		_, err = fmt.Fprintf(out, "%s%s: %d entities, %d events, %d rows, %d timers, %d tells pending, %d dead letters; problems: %d\n",
+			note, dir, report.Counts.Entities, report.Counts.Events, report.Counts.Rows, report.Counts.Timers, report.Counts.Tells, report.Counts.DeadLetters, n)
 	}
 	switch {
 	case err != nil:
@@ -106,8 +113,8 @@ func storeDir(dir string) (string, error) {
 }
 
 // verify verifies the store of a stopped server. It calls found for each problem, with its
-// number from 1 on. The report has the first most problems.
-func verify(dir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
+// number from 1 on. The report has the first most problems. filesDir may be empty: see objectsBeside.
+func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
 	registry, err := newRegistry()
 	if err != nil {
 		return report, err
@@ -144,6 +151,12 @@ func verify(dir string, terminal io.Writer, found func(p entity.Problem, n int) 
 	report.Counts, err = registry.Verify(storage.Around(view, func(l storage.Lost) { damage(lostText(l)) }), problem, func(so entity.Verified) {
 		far.show("%d rows, %d entities, %d problems", so.Rows, so.Entities, n)
 	})
+	if err == nil && !report.Damaged {
+		var unread error
+		if report.FilesChecked, unread = verifyObjects(registry.Keyed(db.Secret()), view, dir, filesDir, problem); unread != nil {
+			problem(entity.Problem{Text: "the files of people cannot be checked: " + unread.Error()})
+		}
+	}
 	report.Counts.Problems = uint64(n)
 	report.OK = n == 0
 	return report, errors.Join(err, broken)

@@ -136,7 +136,8 @@ func (c *Console) backups(string, none) (backups, error) {
 }
 
 // BackupFileBytes is the file in a backup that has the size of its objects, which are too many to look at.
-const BackupFileBytes = "files/bytes.txt"
+// It is not among them, so that it also shows that a backup had objects when their folder is lost.
+const BackupFileBytes = "sizes/files.txt"
 
 func sizeOf(dir string) (bytes int64) {
 	if text, err := os.ReadFile(filepath.Join(dir, BackupFileBytes)); err == nil {
