@@ -44,7 +44,7 @@ func (FilesCheckCmd) Help() string {
 Only root and the user who runs the server can do this. The server keeps running. An object has the bytes of a file.
 The command lists all objects and compares their sizes; it does not read them. Missing and truncated ones can be
 copied back from a backup. Objects that no row names are left by a restore, or by a deletion that became a dead letter;
-no erasure finds them. Those of the last hour are ignored.
+no erasure finds them. Those that were stored in the last hour and since the server started are ignored.
 
 Do not use --delete if another server uses the same folder, or the same bucket and prefix, such as the one whose
 backup you are trying out: its newer files would be deleted. The exit code is 1 if problems remain.`
@@ -89,9 +89,6 @@ func checkedText(done files.Checked) string {
 	list("is named by no row", done.Unnamed)
 	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
 		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)
-	if done.Young > 0 {
-		text.WriteString("After a restore, run this again in an hour: the young ones may belong to no file, too.\n")
-	}
 	return text.String()
 }
 

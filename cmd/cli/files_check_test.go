@@ -37,7 +37,7 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 	must(t, err)
 	s.stray(t, upload.(*pb.UploadResponse).Object, "being finished", 2*time.Hour)
 	s.stray(t, strings.Repeat("1", 32), "old", 2*time.Hour)
-	s.stray(t, strings.Repeat("2", 32), "young", time.Minute)
+	s.stray(t, strings.Repeat("2", 32), "young", 0)
 	if done, err := s.checkFiles(t, false); exitCode(err) != exitError || err == nil || done.Unnamed.Objects != 1 || done.Young != 1 || done.Deleted != 0 {
 		t.Errorf("with strays: %+v, %v", done, err)
 	}
@@ -58,6 +58,21 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}
 	}
+}
+
+func TestACheckRightAfterARestoreFindsTheLatestUploads(t *testing.T) {
+	s := serve(t, filepath.Join(t.TempDir(), "data"))
+	s.store(t, "ann", "a", "early")
+	backup, _ := s.backUp(t, "now")
+	s.store(t, "ann", "b", "late")
+	s.end(t)
+	must(t, os.RemoveAll(filepath.Join(s.dir, storeFolder)))
+	must(t, restore(backup, s.dir))
+	s = serve(t, s.dir)
+	if done, err := s.checkFiles(t, true); err != nil || done.Deleted != 1 || done.Young != 0 {
+		t.Fatalf("the check has found %+v, want one deletion: %v", done, err)
+	}
+	awaitObjects(t, s.config.filesDir(), "early")
 }
 
 // rowOf returns the beginning of the keys of a table with a number from 0x80 on.

@@ -15,7 +15,7 @@ import (
 
 const (
 	// youngFor is the age below which an object that no row names is not reported: its deletion is
-	// probably on its way. An hour is also more than the clock of S3 can differ from ours.
+	// probably on its way. Those from before the start are never young: a restore may have left them.
 	youngFor = time.Hour
 	// maxExamples bounds the names of each kind in a report.
 	maxExamples = 100
@@ -103,10 +103,9 @@ func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error)
 }
 
 func (d *Depot) list(all *dealer) (failed error) {
-	old := time.Now().Add(-youngFor)
 	err := d.Store.List(d.ctx, func(name string, bytes int64, at time.Time) bool {
 		witness := byte(listedYoung)
-		if at.Before(old) {
+		if at.Before(d.opened) || time.Since(at) > youngFor {
 			witness = listedOld
 		}
 		failed = all.deal(d.ctx, witness, name, bytes)

@@ -55,6 +55,7 @@ type Deps struct {
 // A Depot receives, stores and returns files.
 type Depot struct {
 	Deps
+	opened    time.Time
 	cleaner   media.Cleaner
 	metrics   *metrics
 	transfers transfers
@@ -82,7 +83,7 @@ func New(deps Deps) (*Depot, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Depot{Deps: deps, metrics: m, serving: make(chan struct{})}
+	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, serving: make(chan struct{})}
 	d.cleaner.MemoryBytes = deps.MemoryBytes
 	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, of: map[limit.User]*sharer{}}
 	d.ctx, d.stop = context.WithCancel(context.Background())
