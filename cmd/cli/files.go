@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/pb"
 	"kith/gateway/files"
 	"kith/gateway/outbound"
 	"kith/gateway/socket"
@@ -103,6 +104,29 @@ func (n *node) openDepot(registry *entity.Registry) error {
 		MemoryBytes: n.config.Files.MemoryBytes, Scanners: scanners, Post: n.outbound.Post, Log: n.log, Metrics: n.metrics,
 	})
 	return err
+}
+
+// A backend runs the calls of clients, and shows the depot the uploads that they begin without it.
+type backend struct {
+	*host.Host
+	depot *files.Depot
+}
+
+// Submit implements session.Backend and httpapi.Submitter.
+func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
+	req, begins := c.Req.(*pb.BeginFileRequest)
+	if !begins {
+		b.Host.Submit(c, done)
+		return
+	}
+	b.Host.Submit(c, func(r entity.Result) {
+		var err error
+		if r.Err != nil {
+			err = r.Err
+		}
+		b.depot.Begun(req, err)
+		done(r)
+	})
 }
 
 // followers returns all followers of the journal, by name.

@@ -195,7 +195,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.keys, auth.CacheTokens)
-	hub.Serve(n.host, lasting{tokens, n.host.Now})
+	hub.Serve(backend{n.host, n.depot}, lasting{tokens, n.host.Now})
 	proxies, err := limit.ParseProxies(n.config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
@@ -226,7 +226,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return fmt.Errorf("sign-in: %w", err)
 	}
 	n.door, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: n.host, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Registry: registry, Submitter: backend{n.host, n.depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
 		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot,
 	})

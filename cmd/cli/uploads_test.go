@@ -308,6 +308,25 @@ func TestBadFilesAreRefusedAndLeaveNothing(t *testing.T) {
 	s.hasProblem(t, "unsafe_name")
 }
 
+func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
+	s.sharer(t, "ann").asks("POST", "/v1/uploads", noise(101)).want(t, 413, "")
+	s.sharer(t, "ann").uploads(noise(9), "filename=../a")
+	for _, address := range []string{s.httpURL(), s.webSocketURL()} {
+		for request, fits := range map[string]bool{`{"bytes":101}`: false, `{"bytes":9,"name":"../a"}`: true, `{"bytes":9,"name":"a"}`: true} {
+			c := CallCmd{DoorFlags: s.as("ann", address), Method: "Files.Begin", Request: request, Timeout: patience}
+			if err := c.run(strings.NewReader(""), io.Discard); (err == nil) != fits {
+				t.Fatalf("%s at %s: %v", request, address, err)
+			}
+		}
+	}
+	for _, problem := range []string{"over_limit", "unsafe_name"} {
+		if got := s.counted(t, "kith_files_problems_total", problem); got != 3 {
+			t.Errorf("%s = %v, want 3", problem, got)
+		}
+	}
+}
+
 func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ann, bob := s.sharer(t, "ann"), s.sharer(t, "bob")

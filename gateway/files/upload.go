@@ -44,13 +44,18 @@ func (d *Depot) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginFil
 		return nil, err
 	}
 	resp, err := call[*pb.BeginFileResponse](d, who, req)
+	d.Begun(req, err)
+	return resp, err
+}
+
+// Begun counts what was wrong with a call of Files.Begin, which clients can also make themselves.
+func (d *Depot) Begun(req *pb.BeginFileRequest, err error) {
 	switch {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
 		d.metrics.count(overLimit)
 	case err == nil && strings.ContainsAny(req.Name, `/\`):
 		d.metrics.count(unsafeName)
 	}
-	return resp, err
 }
 
 // Resume says where a client has to go on. It ends an earlier request for this upload first, so that the
