@@ -176,6 +176,9 @@ func (c Config) readFiles() error {
 			errs = append(errs, fmt.Errorf("operator.metrics_token_file: %w", err))
 		}
 	}
+	if err := c.Files.S3.CheckSecret(); err != nil {
+		errs = append(errs, fmt.Errorf("files.s3.secret_key_file: %w", err))
+	}
 	known := map[string][]auth.Key{}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		keys, err := c.Tenants[name].Keys.Load()

@@ -324,3 +324,22 @@ edit_window = "soon"
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
 }
+
+func TestConfigCheckReadsTheSecretKeyOfS3(t *testing.T) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	check := func(want string) {
+		t.Helper()
+		var out strings.Builder
+		c := ConfigCheckCmd{ConfigFlags: ConfigFlags{Set: []string{
+			"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret,
+		}}}
+		if err := c.run(&out, nil); (err == nil) != (want == "is valid") || !strings.Contains(out.String(), want) {
+			t.Errorf("the check says %q and %v, want %q", &out, err, want)
+		}
+	}
+	check("files.s3.secret_key_file: no such file")
+	must(t, os.WriteFile(secret, []byte("secret"), 0o600))
+	check("is valid")
+	must(t, os.Chmod(secret, 0o644))
+	check("files.s3.secret_key_file: other users have access")
+}

@@ -73,6 +73,14 @@ func (c S3Config) Validate() error {
 	return errors.Join(faults...)
 }
 
+// CheckSecret returns an error if there is a SecretKeyFile, and S3 would refuse it.
+func (c S3Config) CheckSecret() (err error) {
+	if c.SecretKeyFile != "" {
+		_, err = readSecret(c.SecretKeyFile)
+	}
+	return err
+}
+
 // bucket is a store in S3.
 type bucket struct {
 	client *minio.Core
