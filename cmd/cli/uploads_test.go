@@ -151,6 +151,12 @@ func (s *served) hasProblem(t *testing.T, problem string) {
 	}
 }
 
+// readiness returns the answer of /readyz, which must say that the server is ready.
+func (s *served) readiness(t *testing.T) string {
+	t.Helper()
+	return sharer{t: t, url: "http://" + s.ops.Addr().String()}.asks("GET", "/readyz", nil).want(t, 200, "").text
+}
+
 // soon waits until something is true.
 func soon(t *testing.T, what string, is func() bool) {
 	t.Helper()
@@ -405,6 +411,12 @@ func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
 	moved := filepath.Join(elsewhere, "moved")
 	must(t, os.Rename(filepath.Join(dir, filesFolder), moved))
 	serve(t, dir, "files.dir="+moved).sharer(t, "ann").gets("/v1/files/"+ref, []byte("hers"))
+}
+
+func TestABucketThatDoesNotExistIsReportedBeforeTheFirstUpload(t *testing.T) {
+	c := objectstest.S3(t)
+	s := serve(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
+	soon(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })
 }
 
 func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {

@@ -98,7 +98,8 @@ func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) stri
 		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
 	}
 	close(d.serving)
-	d.chores.Go(d.tidy) // Until Stop.
+	d.chores.Go(d.tidy)  // Until Stop.
+	d.chores.Go(d.probe) // Until the store answers, or Stop.
 }
 
 // Stop interrupts all transfers, which clients can resume, and waits for the followers.
@@ -161,6 +162,29 @@ func (d *Depot) stored(err error) error {
 }
 
 var errStopping = entity.Errorf(entity.Overloaded, "the server is stopping; try again")
+
+// probeEvery is how long a warning from the start can outlast its cause.
+const probeEvery = time.Minute
+
+// probe asks the store for an object that does not exist, so that wrong settings show before the first upload.
+func (d *Depot) probe() {
+	for {
+		r, err := d.Store.Open(d.ctx, Name(0, strings.Repeat("0", 32)), 0, 1)
+		if err == nil {
+			err = r.Close()
+		} else if errors.Is(err, objects.ErrNotFound) {
+			err = nil
+		}
+		if d.stored(err) == nil {
+			return
+		}
+		select {
+		case <-d.ctx.Done():
+			return
+		case <-time.After(probeEvery):
+		}
+	}
+}
 
 const (
 	// tidyEvery is how often the folder of uploads is searched for leftovers.
