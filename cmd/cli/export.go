@@ -67,11 +67,24 @@ func (c *ExportCmd) run(out io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	bytes, err := save(path, resp.Body)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("%w; %s", err, c.whyBroken())
+	}
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(out, "saved %s, %d bytes\n", path, bytes)
 	return err
+}
+
+// whyBroken asks the server why a copy has broken off. The response itself cannot say that any more.
+func (c *ExportCmd) whyBroken() string {
+	var ready struct{ Checks map[string]string }
+	err := c.ask(context.Background(), http.MethodGet, "/readyz", nil, &ready)
+	if why := ready.Checks[filesCheck]; err == nil && why != "ok" {
+		return why
+	}
+	return "the server's log may say why"
 }
 
 // safeName reports whether a user id can be the name of a file.
@@ -214,5 +227,9 @@ func (o operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 
 // Export implements httpapi.Admin.
 func (o operator) Export(to io.Writer, who entity.Caller, language string) error {
-	return o.write(to, who, language, func(*entity.View) error { return nil })
+	err := o.write(to, who, language, func(*entity.View) error { return nil })
+	if err != nil {
+		o.log.Warn("an operator's export has broken off", "user", who.Ref().String(), "error", err)
+	}
+	return err
 }

@@ -215,6 +215,8 @@ func TestACopyFailsWhileTheStoreOfFilesIsDown(t *testing.T) {
 	for _, user := range []string{"ann", "bob"} {
 		if err := (&ExportCmd{AdminFlags: s.admin(), User: user, Path: filepath.Join(t.TempDir(), "copy.zip")}).run(io.Discard); err == nil {
 			t.Errorf("%s gets a copy that looks whole", user)
+		} else if text := err.Error(); !strings.Contains(text, "not complete") || !strings.Contains(text, "files cannot be stored or read") {
+			t.Errorf("the error for %s is %q, want the store of files as its cause", user, text)
 		}
 	}
 }

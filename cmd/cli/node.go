@@ -300,6 +300,9 @@ func (l lasting) Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
 	return caller, lease, err
 }
 
+// filesCheck is the check that warns while the store of files fails.
+const filesCheck = "files"
+
 // checks returns the checks of /readyz.
 func (n *node) checks() []httpapi.Check {
 	return []httpapi.Check{
@@ -319,7 +322,7 @@ func (n *node) checks() []httpapi.Check {
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
-		{Name: "files", Warns: true, Ready: n.depot.Warning},
+		{Name: filesCheck, Warns: true, Ready: n.depot.Warning},
 		{Name: "codes", Warns: true, Ready: n.desk.Warning},
 	}
 }

@@ -295,6 +295,7 @@ func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action, operator func(
 	}
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
+		ctx.Response.ImmediateHeaderFlush = true // Or an early failure would look as if there were no server.
 		stream(ctx, write, new(atomic.Int64), func(what string, p any) {
 			i.deps.Log.Error("a stream panicked", "of", what, "panic", fmt.Sprintf("%T", p))
 		})
