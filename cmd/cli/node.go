@@ -323,6 +323,7 @@ func (n *node) checks() []httpapi.Check {
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
 		{Name: filesCheck, Warns: true, Ready: n.depot.Warning},
+		{Name: "uploads", Warns: true, Ready: n.depot.RoomWarning},
 		{Name: "codes", Warns: true, Ready: n.desk.Warning},
 	}
 }

@@ -388,6 +388,9 @@ func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 	ann.asks("POST", "/v1/uploads", noise(9)).want(t, 507, "no room for files")
 	ann.patches(ref, 0, noise(9)).want(t, 507, "no room for files")
 	s.hasProblem(t, "disk_full")
+	if got := s.readiness(t); !strings.Contains(got, "uploads are refused") {
+		t.Errorf("/readyz says %s, want a warning", got)
+	}
 	s.say(t, "ann", s.direct(t), "Messages go on.")
 	s.end(t)
 

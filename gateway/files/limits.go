@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"syscall"
 	"time"
@@ -149,12 +150,28 @@ func (l *locks) claim(name string, mine *lock) *lock {
 
 // requireRoom returns an error if so many more bytes would leave too little of the disk to messages.
 func (d *Depot) requireRoom(bytes uint64) error {
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(d.Dir, &disk); err != nil {
+	if err := d.room(bytes); err != nil {
 		return d.stored(err)
 	}
+	return nil
+}
+
+// RoomWarning returns an error while the disk has no room even for the smallest upload.
+func (d *Depot) RoomWarning() error {
+	if err := d.room(1); err != nil {
+		return fmt.Errorf("uploads are refused, because of the disk for files: %w", err)
+	}
+	return nil
+}
+
+// room is requireRoom, but counts nothing.
+func (d *Depot) room(bytes uint64) error {
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(d.Dir, &disk); err != nil {
+		return err
+	}
 	if free := disk.Bavail * uint64(disk.Bsize); free < d.KeepFree || free-d.KeepFree < bytes {
-		return d.metrics.problem(diskFull, ErrDiskFull)
+		return syscall.ENOSPC
 	}
 	return nil
 }
