@@ -252,3 +252,27 @@ func TestWhoHasPosedLosesTheInvitationsOfFormerFriends(t *testing.T) {
 		t.Errorf("kim has %d invitations before and %d afterwards, want 1 and 0", before, after)
 	}
 }
+
+func TestAnInvitationThatAMinorDoesNotHaveLetsThemNotIn(t *testing.T) {
+	for _, when := range []string{"never", "before the invitation", "after the invitation"} {
+		s := withAges(t)
+		eve, _ := s.born("eve", "2011-06-15")
+		kim, _ := s.born("kim", "2011-06-15")
+		s.befriendIfHeard(eve, kim)
+		group := s.club(eve, "kim")
+		do[*pb.LeaveResponse](s, kim, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
+		correct := func(now string) {
+			if now == when {
+				do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
+			}
+		}
+		correct("before the invitation")
+		s.invite(eve, group, "kim")
+		correct("after the invitation")
+		_, unseen := s.try(kim, "Groups.Get", &pb.GetGroupRequest{ConversationId: group})
+		_, refused := s.try(kim, "Groups.Join", &pb.JoinRequest{ConversationId: group})
+		if want := when == "never"; (unseen == nil) != want || (refused == nil) != want {
+			t.Errorf("corrected %s: Get says %v and Join %v, want success = %v", when, unseen, refused, want)
+		}
+	}
+}

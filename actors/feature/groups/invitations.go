@@ -95,7 +95,7 @@ func inviters(v entity.Viewer) []uint32 {
 }
 
 // isInvited reports whether the caller has an invitation from somebody who is still a member, and has
-// not blocked them since.
+// not blocked them since. A minor must also have received it.
 func isInvited(v entity.Viewer) bool {
 	var each []*pb.PersonStandingRequest
 	for _, number := range inviters(v) {
@@ -103,9 +103,20 @@ func isInvited(v entity.Viewer) bool {
 			each = append(each, &pb.PersonStandingRequest{UserId: m.UserId})
 		}
 	}
-	return slices.ContainsFunc(entity.AskAll[*pb.PersonStandingResponse](v, each), func(a entity.Answer[*pb.PersonStandingResponse]) bool {
-		return a.Err == nil && !a.Reply.Blocks
-	})
+	if len(each) == 0 {
+		return false
+	}
+	all := entity.AskAll[*pb.PersonStandingResponse](v, append(each, &pb.PersonStandingRequest{UserId: v.Caller().User}))
+	me, others := all[len(each)], all[:len(each)]
+	stands := slices.ContainsFunc(others, func(a entity.Answer[*pb.PersonStandingResponse]) bool { return a.Err == nil && !a.Reply.Blocks })
+	return stands && me.Err == nil && (!me.Reply.Minor || hasReceived(v))
+}
+
+// hasReceived reports whether the invitation is in the caller's own list. The conversation cannot know that it
+// never arrived, or that a corrected age has ended it.
+func hasReceived(v entity.Viewer) bool {
+	theirs, _ := entity.Ask[*pb.InvitationsResponse](v, &pb.InvitationsRequest{}) // Without an answer there is none.
+	return slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == v.Self().ID })
 }
 
 func anyIsMember(v entity.Viewer, numbers []uint32) bool {
