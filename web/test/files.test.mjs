@@ -352,3 +352,41 @@ story('files: a photo becomes the picture of a profile, which is not loaded for 
   await bob.writes('hello');
   await until(1, async () => (await widths(bob.row('Eve'))).length);
 });
+
+story('files: the photo of a stranger is not loaded when they are blocked, or take their request back', async (world) => {
+  const [bob, eve, zed, ann] = [await world.person('Bob'), await world.reader('Eve'), await world.reader('Zed'), await world.reader('Ann')];
+  const photos = new Map();
+  for (const who of [eve, zed, ann]) {
+    const { ref } = await upload(who, await picture('dusk', 300, 200));
+    await who.call('Profiles.Change', { request_id: 'photo', avatar: ref });
+    photos.set(ref, who.name);
+  }
+  const loaded = new Set();
+  bob.context.on('request', (r) => { for (const [ref, name] of photos) if (r.url().includes(ref)) loaded.add(name); });
+  const goes = (to) => bob.page.evaluate((to) => { location.hash = to; }, to);
+
+  await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+  await goes('#/people');
+  await button(bob.page, 'Requests 1').click();
+  await bob.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Zed' }).click();
+  await button(bob.page, 'Block').waitFor();
+  await button(bob.page, /^Accept/).first().waitFor();
+  await zed.call('Friends.Withdraw', { request_id: 'back', user_id: bob.id });
+  await until(0, () => button(bob.page, /^Accept/).count());
+
+  const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
+  await eve.says(conversation_id, 'hello');
+  await goes('#/');
+  await button(bob.chats, 'Requests 1').click();
+  await bob.opens('Eve');
+  await button(bob.page, 'Block').click();
+  await button(sheet(bob), 'Block').click();
+  await goes('#/settings/privacy');
+  await button(bob.page, /^Blocked people/).click();
+  await button(sheet(bob), /^Unblock/).getByText('Eve').waitFor({ state: 'attached' });
+  await bob.page.keyboard.press('Escape');
+
+  await goes(`#/people/${ann.id}`); // Hers is fetched later than the others would have been.
+  await until(true, () => loaded.has('Ann'));
+  assert.deepEqual([...loaded], ['Ann']);
+});

@@ -1,7 +1,9 @@
 // A photo that somebody has uploaded as their picture. Until it is there, and if it cannot be
-// fetched, their initials are seen. That of a stranger is not loaded before the person accepts them.
+// fetched, their initials are seen. That of a stranger is not loaded before the person accepts them, nor that
+// of somebody who is blocked.
 
 import { computed } from '@preact/signals';
+import { useRef } from 'preact/hooks';
 import { inCommon } from '../groups/acquaintances.ts';
 import { invitations } from '../groups/invitations.ts';
 import { wanting } from '../people/follows.ts';
@@ -14,14 +16,21 @@ import { useFile } from './fetch.ts';
 const sides = computed(() => new Map([...dialogs.value.values()].map((d) => [d.peer, d.side])));
 const askers = computed(() => new Set([...[...asking(), ...wanting.value].map((p) => p.user_id), ...invitations.value.map((i) => i.by)]));
 
-/** unaccepted says whether somebody waits for the person's answer to a request of any kind, and is a stranger otherwise. */
-function unaccepted(user: string): boolean {
-  if (sides.value.has(user)) return sides.value.get(user) === 'ASKED';
-  return askers.value.has(user) && !person(user).friend && !person(user).named;
+/**
+ * unaccepted says whether somebody is blocked, or has made a request of any kind and is a stranger otherwise.
+ * A request that ends without a yes changes nothing for a face that was hidden.
+ */
+function unaccepted(user: string, wasHidden: boolean): boolean {
+  const { blocked, friend, named } = person(user);
+  if (blocked) return true;
+  if (sides.value.has(user)) return sides.value.get(user) === 'ASKED' || sides.value.get(user) === 'CLOSED';
+  return (wasHidden || askers.value.has(user)) && !friend && !named;
 }
 
 export function FacePhoto({ user, file }: { user: string; file: string }) {
   const at = route.peek(); // Who shares a group with them may see a picture that strangers do not.
-  const { url } = useFile(unaccepted(user) ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
+  const hidden = useRef('');
+  hidden.current = unaccepted(user, hidden.current === user) ? user : '';
+  const { url } = useFile(hidden.current ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
   return url ? <img class="own" src={url} alt="" /> : null;
 }

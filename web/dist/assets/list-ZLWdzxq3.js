@@ -1,0 +1,1 @@
+export{n as askRemove}from"./list-06u5eeGX.js";

@@ -1,0 +1,1 @@
+import{Jt as e,st as t}from"./first-Ba2fg0Gz.js";import{t as n}from"./all-B7TTl1XN.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};
