@@ -65,18 +65,18 @@ func (w *writer) chat(ref entity.Ref) error {
 
 // history reads a page of a conversation. There is none if the person may not read it.
 func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected bool, err error) {
-	var unread, unlent error
+	var unread, unanswered error
 	err = w.Source(func(v *entity.View) {
 		page, unread = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{
 			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
 		})
 		if events := page.GetEvents(); len(events) > 0 {
-			// Protection is checked first, and for the latest message. There is no message 0, so nothing else is checked.
-			_, unlent = entity.Ask[*pb.LendResponse](v, &pb.LendRequest{ConversationId: id, Seqs: []uint64{0, max(events[0].Seq, events[len(events)-1].Seq)}})
+			var bound *pb.BoundResponse
+			bound, unanswered = entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: id, Seq: max(events[0].Seq, events[len(events)-1].Seq)})
+			protected = bound.GetYes()
 		}
 	})
-	protected = unlent != nil && entity.Public(unlent).Code == entity.Denied // There is no other reason for this code.
-	return page, protected, cmp.Or(err, damage(unread), damage(unlent))
+	return page, protected, cmp.Or(err, damage(unread), unanswered)
 }
 
 // damage returns the error of a query if it could not read its rows, and nil for a refusal.

@@ -482,6 +482,102 @@ func (x *ForwardedMessage) GetForwarded() *Forwarded {
 	return nil
 }
 
+type BoundRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *BoundRequest) Reset() {
+	*x = BoundRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BoundRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BoundRequest) ProtoMessage() {}
+
+func (x *BoundRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BoundRequest.ProtoReflect.Descriptor instead.
+func (*BoundRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *BoundRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *BoundRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type BoundResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BoundResponse) Reset() {
+	*x = BoundResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BoundResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BoundResponse) ProtoMessage() {}
+
+func (x *BoundResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BoundResponse.ProtoReflect.Descriptor instead.
+func (*BoundResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *BoundResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 type MayNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -491,7 +587,7 @@ type MayNameRequest struct {
 
 func (x *MayNameRequest) Reset() {
 	*x = MayNameRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +599,7 @@ func (x *MayNameRequest) String() string {
 func (*MayNameRequest) ProtoMessage() {}
 
 func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +612,7 @@ func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayNameRequest.ProtoReflect.Descriptor instead.
 func (*MayNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MayNameRequest) GetUserId() string {
@@ -535,7 +631,7 @@ type MayNameResponse struct {
 
 func (x *MayNameResponse) Reset() {
 	*x = MayNameResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +643,7 @@ func (x *MayNameResponse) String() string {
 func (*MayNameResponse) ProtoMessage() {}
 
 func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +656,7 @@ func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayNameResponse.ProtoReflect.Descriptor instead.
 func (*MayNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MayNameResponse) GetYes() bool {
@@ -580,7 +676,7 @@ type ForwardTakenRequest struct {
 
 func (x *ForwardTakenRequest) Reset() {
 	*x = ForwardTakenRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -592,7 +688,7 @@ func (x *ForwardTakenRequest) String() string {
 func (*ForwardTakenRequest) ProtoMessage() {}
 
 func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -605,7 +701,7 @@ func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardTakenRequest.ProtoReflect.Descriptor instead.
 func (*ForwardTakenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForwardTakenRequest) GetSeq() uint64 {
@@ -630,7 +726,7 @@ type ForwardTakenResponse struct {
 
 func (x *ForwardTakenResponse) Reset() {
 	*x = ForwardTakenResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -642,7 +738,7 @@ func (x *ForwardTakenResponse) String() string {
 func (*ForwardTakenResponse) ProtoMessage() {}
 
 func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -655,7 +751,7 @@ func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardTakenResponse.ProtoReflect.Descriptor instead.
 func (*ForwardTakenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 type TakeBackRequest struct {
@@ -668,7 +764,7 @@ type TakeBackRequest struct {
 
 func (x *TakeBackRequest) Reset() {
 	*x = TakeBackRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +776,7 @@ func (x *TakeBackRequest) String() string {
 func (*TakeBackRequest) ProtoMessage() {}
 
 func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +789,7 @@ func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TakeBackRequest) GetSeq() uint64 {
@@ -718,7 +814,7 @@ type TakeBackResponse struct {
 
 func (x *TakeBackResponse) Reset() {
 	*x = TakeBackResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +826,7 @@ func (x *TakeBackResponse) String() string {
 func (*TakeBackResponse) ProtoMessage() {}
 
 func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +839,7 @@ func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 type TakeBackPageRequest struct {
@@ -756,7 +852,7 @@ type TakeBackPageRequest struct {
 
 func (x *TakeBackPageRequest) Reset() {
 	*x = TakeBackPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +864,7 @@ func (x *TakeBackPageRequest) String() string {
 func (*TakeBackPageRequest) ProtoMessage() {}
 
 func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +877,7 @@ func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackPageRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TakeBackPageRequest) GetFrom() uint64 {
@@ -806,7 +902,7 @@ type TakeBackPageResponse struct {
 
 func (x *TakeBackPageResponse) Reset() {
 	*x = TakeBackPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +914,7 @@ func (x *TakeBackPageResponse) String() string {
 func (*TakeBackPageResponse) ProtoMessage() {}
 
 func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +927,7 @@ func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackPageResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 type DisownPageRequest struct {
@@ -845,7 +941,7 @@ type DisownPageRequest struct {
 
 func (x *DisownPageRequest) Reset() {
 	*x = DisownPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +953,7 @@ func (x *DisownPageRequest) String() string {
 func (*DisownPageRequest) ProtoMessage() {}
 
 func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +966,7 @@ func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisownPageRequest.ProtoReflect.Descriptor instead.
 func (*DisownPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DisownPageRequest) GetMember() uint32 {
@@ -902,7 +998,7 @@ type DisownPageResponse struct {
 
 func (x *DisownPageResponse) Reset() {
 	*x = DisownPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +1010,7 @@ func (x *DisownPageResponse) String() string {
 func (*DisownPageResponse) ProtoMessage() {}
 
 func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +1023,7 @@ func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisownPageResponse.ProtoReflect.Descriptor instead.
 func (*DisownPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 type EditRequest struct {
@@ -942,7 +1038,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1050,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1063,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1007,7 +1103,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1115,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1128,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1053,7 +1149,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1161,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1174,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1112,7 +1208,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1124,7 +1220,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1137,7 +1233,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1155,7 +1251,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1263,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1276,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 // MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time.
@@ -1198,7 +1294,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1210,7 +1306,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1319,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1279,7 +1375,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1387,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1400,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1336,7 +1432,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1444,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1457,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 // HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
@@ -1386,7 +1482,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1494,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1507,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1518,7 +1614,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1626,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1639,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1598,7 +1694,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1706,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1719,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -1812,7 +1908,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1920,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1933,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Text) GetText() string {
@@ -1868,7 +1964,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1880,7 +1976,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +1989,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TextEntity) GetType() string {
@@ -1937,7 +2033,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +2045,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +2058,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Media) GetRef() string {
@@ -2000,7 +2096,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2108,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2121,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -2081,7 +2177,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2189,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2202,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2144,7 +2240,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2252,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2265,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2225,7 +2321,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2333,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2346,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -2278,7 +2374,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2386,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2399,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2338,7 +2434,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2446,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2459,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2399,7 +2495,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2411,7 +2507,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2424,7 +2520,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Link) GetUrl() string {
@@ -2466,7 +2562,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2574,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2587,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -2526,7 +2622,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2634,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2647,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Contact) GetName() string {
@@ -2585,7 +2681,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2693,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2706,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Custom) GetType() string {
@@ -2641,7 +2737,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2749,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2762,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2710,7 +2806,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +2818,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2831,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -2826,7 +2922,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2934,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2947,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -2871,7 +2967,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +2979,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +2992,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -2924,7 +3020,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3032,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3045,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -2979,7 +3075,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3087,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3100,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3031,7 +3127,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3139,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3152,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3078,7 +3174,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +3186,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +3199,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3133,7 +3229,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3241,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3254,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -3237,7 +3333,12 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x120\n" +
-	"\tforwarded\x18\x04 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\")\n" +
+	"\tforwarded\x18\x04 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\"I\n" +
+	"\fBoundRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"!\n" +
+	"\rBoundResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\")\n" +
 	"\x0eMayNameRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"#\n" +
 	"\x0fMayNameResponse\x12\x10\n" +
@@ -3417,14 +3518,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xf5\b\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xcd\t\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12^\n" +
 	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\x12S\n" +
-	"\x04Lend\x12\x14.kith.v1.LendRequest\x1a\x15.kith.v1.LendResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\x04Lend\x12\x14.kith.v1.LendRequest\x1a\x15.kith.v1.LendResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\x05Bound\x12\x15.kith.v1.BoundRequest\x1a\x16.kith.v1.BoundResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aMayName\x12\x17.kith.v1.MayNameRequest\x1a\x18.kith.v1.MayNameResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\fForwardTaken\x12\x1c.kith.v1.ForwardTakenRequest\x1a\x1d.kith.v1.ForwardTakenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12M\n" +
 	"\bTakeBack\x12\x18.kith.v1.TakeBackRequest\x1a\x19.kith.v1.TakeBackResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
@@ -3446,7 +3548,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*SendRequest)(nil),           // 0: kith.v1.SendRequest
 	(*SendResponse)(nil),          // 1: kith.v1.SendResponse
@@ -3456,115 +3558,119 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*LendRequest)(nil),           // 5: kith.v1.LendRequest
 	(*LendResponse)(nil),          // 6: kith.v1.LendResponse
 	(*ForwardedMessage)(nil),      // 7: kith.v1.ForwardedMessage
-	(*MayNameRequest)(nil),        // 8: kith.v1.MayNameRequest
-	(*MayNameResponse)(nil),       // 9: kith.v1.MayNameResponse
-	(*ForwardTakenRequest)(nil),   // 10: kith.v1.ForwardTakenRequest
-	(*ForwardTakenResponse)(nil),  // 11: kith.v1.ForwardTakenResponse
-	(*TakeBackRequest)(nil),       // 12: kith.v1.TakeBackRequest
-	(*TakeBackResponse)(nil),      // 13: kith.v1.TakeBackResponse
-	(*TakeBackPageRequest)(nil),   // 14: kith.v1.TakeBackPageRequest
-	(*TakeBackPageResponse)(nil),  // 15: kith.v1.TakeBackPageResponse
-	(*DisownPageRequest)(nil),     // 16: kith.v1.DisownPageRequest
-	(*DisownPageResponse)(nil),    // 17: kith.v1.DisownPageResponse
-	(*EditRequest)(nil),           // 18: kith.v1.EditRequest
-	(*EditResponse)(nil),          // 19: kith.v1.EditResponse
-	(*RevokeRequest)(nil),         // 20: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),        // 21: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),  // 22: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil), // 23: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),         // 24: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),        // 25: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),        // 26: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 27: kith.v1.HistoryResponse
-	(*Content)(nil),               // 28: kith.v1.Content
-	(*Text)(nil),                  // 29: kith.v1.Text
-	(*TextEntity)(nil),            // 30: kith.v1.TextEntity
-	(*Media)(nil),                 // 31: kith.v1.Media
-	(*Image)(nil),                 // 32: kith.v1.Image
-	(*Voice)(nil),                 // 33: kith.v1.Voice
-	(*Video)(nil),                 // 34: kith.v1.Video
-	(*Album)(nil),                 // 35: kith.v1.Album
-	(*File)(nil),                  // 36: kith.v1.File
-	(*Sticker)(nil),               // 37: kith.v1.Sticker
-	(*Link)(nil),                  // 38: kith.v1.Link
-	(*Location)(nil),              // 39: kith.v1.Location
-	(*Contact)(nil),               // 40: kith.v1.Contact
-	(*Custom)(nil),                // 41: kith.v1.Custom
-	(*Forwarded)(nil),             // 42: kith.v1.Forwarded
-	(*MessageSent)(nil),           // 43: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),       // 44: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),         // 45: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),         // 46: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),         // 47: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 48: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 49: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 50: kith.v1.Album.Item
-	(*Event)(nil),                 // 51: kith.v1.Event
+	(*BoundRequest)(nil),          // 8: kith.v1.BoundRequest
+	(*BoundResponse)(nil),         // 9: kith.v1.BoundResponse
+	(*MayNameRequest)(nil),        // 10: kith.v1.MayNameRequest
+	(*MayNameResponse)(nil),       // 11: kith.v1.MayNameResponse
+	(*ForwardTakenRequest)(nil),   // 12: kith.v1.ForwardTakenRequest
+	(*ForwardTakenResponse)(nil),  // 13: kith.v1.ForwardTakenResponse
+	(*TakeBackRequest)(nil),       // 14: kith.v1.TakeBackRequest
+	(*TakeBackResponse)(nil),      // 15: kith.v1.TakeBackResponse
+	(*TakeBackPageRequest)(nil),   // 16: kith.v1.TakeBackPageRequest
+	(*TakeBackPageResponse)(nil),  // 17: kith.v1.TakeBackPageResponse
+	(*DisownPageRequest)(nil),     // 18: kith.v1.DisownPageRequest
+	(*DisownPageResponse)(nil),    // 19: kith.v1.DisownPageResponse
+	(*EditRequest)(nil),           // 20: kith.v1.EditRequest
+	(*EditResponse)(nil),          // 21: kith.v1.EditResponse
+	(*RevokeRequest)(nil),         // 22: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),        // 23: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),  // 24: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil), // 25: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),         // 26: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),        // 27: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),        // 28: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 29: kith.v1.HistoryResponse
+	(*Content)(nil),               // 30: kith.v1.Content
+	(*Text)(nil),                  // 31: kith.v1.Text
+	(*TextEntity)(nil),            // 32: kith.v1.TextEntity
+	(*Media)(nil),                 // 33: kith.v1.Media
+	(*Image)(nil),                 // 34: kith.v1.Image
+	(*Voice)(nil),                 // 35: kith.v1.Voice
+	(*Video)(nil),                 // 36: kith.v1.Video
+	(*Album)(nil),                 // 37: kith.v1.Album
+	(*File)(nil),                  // 38: kith.v1.File
+	(*Sticker)(nil),               // 39: kith.v1.Sticker
+	(*Link)(nil),                  // 40: kith.v1.Link
+	(*Location)(nil),              // 41: kith.v1.Location
+	(*Contact)(nil),               // 42: kith.v1.Contact
+	(*Custom)(nil),                // 43: kith.v1.Custom
+	(*Forwarded)(nil),             // 44: kith.v1.Forwarded
+	(*MessageSent)(nil),           // 45: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),       // 46: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),         // 47: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),         // 48: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),         // 49: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 50: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 51: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 52: kith.v1.Album.Item
+	(*Event)(nil),                 // 53: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	28, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	30, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
-	28, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	42, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	45, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
-	28, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	51, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	29, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
-	32, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
-	33, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	34, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
-	36, // 12: kith.v1.Content.file:type_name -> kith.v1.File
-	37, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	38, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
-	39, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	40, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	41, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	35, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
-	30, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	31, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
-	31, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
-	31, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
-	32, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
-	50, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	31, // 25: kith.v1.File.media:type_name -> kith.v1.Media
-	31, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	31, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
-	28, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	43, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	42, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	45, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	43, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	32, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	34, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	30, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	44, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	47, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	30, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	53, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	31, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
+	34, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
+	35, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	36, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
+	38, // 12: kith.v1.Content.file:type_name -> kith.v1.File
+	39, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	40, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
+	41, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
+	42, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	43, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	37, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
+	32, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	33, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
+	33, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
+	33, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
+	34, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
+	52, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	33, // 25: kith.v1.File.media:type_name -> kith.v1.Media
+	33, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	33, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
+	30, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	45, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	44, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	47, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	45, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	34, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	36, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
 	0,  // 35: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	18, // 36: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	20, // 37: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	24, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	20, // 36: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	22, // 37: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	26, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
 	3,  // 39: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
 	5,  // 40: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	8,  // 41: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	10, // 42: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	12, // 43: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	14, // 44: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	16, // 45: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	22, // 46: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	26, // 47: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 48: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	19, // 49: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	21, // 50: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	25, // 51: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 52: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 53: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 54: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	11, // 55: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	13, // 56: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	15, // 57: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	17, // 58: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	23, // 59: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	27, // 60: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	48, // [48:61] is the sub-list for method output_type
-	35, // [35:48] is the sub-list for method input_type
+	8,  // 41: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
+	10, // 42: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
+	12, // 43: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
+	14, // 44: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
+	16, // 45: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
+	18, // 46: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	24, // 47: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	28, // 48: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	1,  // 49: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	21, // 50: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	23, // 51: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	27, // 52: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	4,  // 53: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	6,  // 54: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	9,  // 55: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
+	11, // 56: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	13, // 57: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	15, // 58: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	17, // 59: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	19, // 60: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	25, // 61: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	29, // 62: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	49, // [49:63] is the sub-list for method output_type
+	35, // [35:49] is the sub-list for method input_type
 	35, // [35:35] is the sub-list for extension type_name
 	35, // [35:35] is the sub-list for extension extendee
 	0,  // [0:35] is the sub-list for field type_name
@@ -3577,13 +3683,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[26].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[28].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[28].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[30].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -3596,7 +3702,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Custom)(nil),
 		(*Content_Album)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[50].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[52].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -3606,7 +3712,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

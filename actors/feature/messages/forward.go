@@ -96,6 +96,14 @@ func nameable(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
 	return named
 }
 
+func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
+	me, err := conversation.RequireReader(v)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.BoundResponse{Yes: conversation.Binds(v, me, req.Seq)}, nil
+}
+
 // mayName runs on the author.
 func mayName(v *entity.View, _ *pb.MayNameRequest) (*pb.MayNameResponse, error) {
 	other := user.Other{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}

@@ -29,6 +29,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 
 	entity.Command(forward),
 	entity.Query(func(v *entity.View, req *pb.LendRequest) (*pb.LendResponse, error) { return lend(v, req) }),
+	entity.Query(bound),
 	entity.Query(mayName),
 	entity.Command(forwardTaken),
 	entity.Command(takeBack),
