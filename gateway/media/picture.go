@@ -53,7 +53,7 @@ var (
 	ErrBusy = errors.New("too many pictures are waiting")
 )
 
-// PictureInfo describes what Cleaner.Picture has written.
+// PictureInfo describes what Cleaner.Picture has written. The thumbnails of an animation show its first frame.
 type PictureInfo struct {
 	// Width and Height are in pixels, as the picture is shown, after its orientation.
 	Width, Height int
@@ -62,8 +62,6 @@ type PictureInfo struct {
 	Bytes, MediumBytes, SmallBytes int64
 	// ThumbnailType is image/jpeg, or image/png if the picture has transparency.
 	ThumbnailType string
-	// Animated pictures have more than one frame. Their thumbnails show the first.
-	Animated bool
 	// Blur is a ThumbHash of at most 25 bytes.
 	Blur []byte
 }

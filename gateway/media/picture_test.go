@@ -98,8 +98,8 @@ func TestMetadataGoesAndEveryOtherByteStays(t *testing.T) {
 			if again := clean(t, plain); !reflect.DeepEqual(again, got) {
 				t.Errorf("without metadata the result is %+v, want %+v", again.PictureInfo, got.PictureInfo)
 			}
-			if want := name == "gif" || name == "apng" || name == "animated.webp"; got.Animated != want || got.Width != 96 || got.Height != 64 {
-				t.Errorf("info = %+v, want 96 × 64, animated: %t", got.PictureInfo, want)
+			if got.Width != 96 || got.Height != 64 {
+				t.Errorf("info = %+v, want 96 × 64", got.PictureInfo)
 			}
 			colours := upright
 			if name == "transparent.webp" {

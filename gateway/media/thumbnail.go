@@ -30,7 +30,7 @@ const (
 func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
 	medium := p.medium(first)
 	small := shrink(medium, medium.Rect, SmallSide)
-	info := PictureInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png", Animated: p.frames > 1}
+	info := PictureInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png"}
 	if swapsSides(p.orientation) {
 		info.Width, info.Height = info.Height, info.Width
 	}
