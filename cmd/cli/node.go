@@ -402,10 +402,8 @@ func (n *node) listenOperator() (net.Listener, error) {
 func (n *node) serve(what string, run func() error) {
 	go func() {
 		err := run()
-		select {
-		case <-n.draining:
+		if n.running() != nil {
 			return
-		default:
 		}
 		if err == nil {
 			err = errors.New("it has stopped")

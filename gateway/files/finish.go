@@ -124,7 +124,7 @@ func (u *upload) refuse(p problem, why error) error {
 	if _, err := call[*pb.DeleteFileResponse](u.Depot, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
 		return err
 	}
-	u.row = &pb.OwnFile{State: pb.OwnFile_REFUSED, Length: u.row.Length}
+	u.deleted = true
 	return u.metrics.problem(p, why)
 }
 

@@ -101,6 +101,7 @@ type upload struct {
 	row     *pb.OwnFile
 	durable uint64
 	file    *os.File
+	deleted bool // by refuse
 
 	wanted  context.Context // ends when another request wants it
 	release func()
@@ -161,7 +162,7 @@ func (u *upload) write(p Piece) (err error) {
 	case p.Hash != nil && !bytes.Equal(p.Hash.Sum(nil), p.Sum):
 		return u.metrics.problem(wrongChecksum, ErrChecksum)
 	case err == nil && end == u.row.Length:
-		if err = u.finish(); err == nil || u.row.State != pb.OwnFile_UPLOADING {
+		if err = u.finish(); err == nil || u.deleted {
 			return err
 		}
 	}

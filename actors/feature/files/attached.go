@@ -60,10 +60,8 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 
 func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 	attached.Put(tx, pb.AttachedKey{Seq: seq}, row)
-	tellOwners(tx, row.Refs, false)
-	for _, ref := range row.Refs {
-		owner, _ := parseRef(tx, ref)
-		if key := (pb.FileSenderKey{User: owner}); owner != 0 && !senders.Has(tx, key) {
+	for _, owner := range tellOwners(tx, row.Refs, false) {
+		if key := (pb.FileSenderKey{User: owner}); !senders.Has(tx, key) {
 			senders.Put(tx, key, &pb.FileSender{})
 			if owner != tx.Caller().Number { // Otherwise their dialog leads here.
 				tx.Tell(userOf(tx, owner), &pb.FileCopiedRequest{ConversationId: tx.Self().ID})
@@ -96,13 +94,15 @@ func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 	}
 }
 
-// tellOwners tells the owners of files that a use has begun or ended.
-func tellOwners(tx *entity.Tx, refs []string, ended bool) {
+// tellOwners tells the owners of files that a use has begun or ended, and returns them.
+func tellOwners(tx *entity.Tx, refs []string, ended bool) (owners []uint64) {
 	for _, ref := range refs {
 		if owner, id := parseRef(tx, ref); owner != 0 {
 			tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: ended})
+			owners = append(owners, owner)
 		}
 	}
+	return owners
 }
 
 func ownedBy(v entity.Viewer, row *pb.Attached, person uint64) bool {
