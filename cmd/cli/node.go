@@ -195,7 +195,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.keys, auth.CacheTokens)
-	hub.Serve(n.host, lasting{tokens, n.host.Now})
+	hub.Serve(backend{n.host, n.depot}, lasting{tokens, n.host.Now})
 	proxies, err := limit.ParseProxies(n.config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
@@ -226,7 +226,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return fmt.Errorf("sign-in: %w", err)
 	}
 	n.door, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: n.host, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Registry: registry, Submitter: backend{n.host, n.depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
 		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot,
 	})
@@ -300,6 +300,9 @@ func (l lasting) Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
 	return caller, lease, err
 }
 
+// filesCheck is the check that warns while the store of files fails.
+const filesCheck = "files"
+
 // checks returns the checks of /readyz.
 func (n *node) checks() []httpapi.Check {
 	return []httpapi.Check{
@@ -319,7 +322,8 @@ func (n *node) checks() []httpapi.Check {
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.erased.Warning},
-		{Name: "files", Warns: true, Ready: n.depot.Warning},
+		{Name: filesCheck, Warns: true, Ready: n.depot.Warning},
+		{Name: "uploads", Warns: true, Ready: n.depot.RoomWarning},
 		{Name: "codes", Warns: true, Ready: n.desk.Warning},
 	}
 }
@@ -398,10 +402,8 @@ func (n *node) listenOperator() (net.Listener, error) {
 func (n *node) serve(what string, run func() error) {
 	go func() {
 		err := run()
-		select {
-		case <-n.draining:
+		if n.running() != nil {
 			return
-		default:
 		}
 		if err == nil {
 			err = errors.New("it has stopped")

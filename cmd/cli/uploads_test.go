@@ -151,6 +151,12 @@ func (s *served) hasProblem(t *testing.T, problem string) {
 	}
 }
 
+// readiness returns the answer of /readyz, which must say that the server is ready.
+func (s *served) readiness(t *testing.T) string {
+	t.Helper()
+	return sharer{t: t, url: "http://" + s.ops.Addr().String()}.asks("GET", "/readyz", nil).want(t, 200, "").text
+}
+
 // soon waits until something is true.
 func soon(t *testing.T, what string, is func() bool) {
 	t.Helper()
@@ -308,6 +314,25 @@ func TestBadFilesAreRefusedAndLeaveNothing(t *testing.T) {
 	s.hasProblem(t, "unsafe_name")
 }
 
+func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
+	s.sharer(t, "ann").asks("POST", "/v1/uploads", noise(101)).want(t, 413, "")
+	s.sharer(t, "ann").uploads(noise(9), "filename=../a")
+	for _, address := range []string{s.httpURL(), s.webSocketURL()} {
+		for request, fits := range map[string]bool{`{"bytes":101}`: false, `{"bytes":9,"name":"../a"}`: true, `{"bytes":9,"name":"a"}`: true} {
+			c := CallCmd{DoorFlags: s.as("ann", address), Method: "Files.Begin", Request: request, Timeout: patience}
+			if err := c.run(strings.NewReader(""), io.Discard); (err == nil) != fits {
+				t.Fatalf("%s at %s: %v", request, address, err)
+			}
+		}
+	}
+	for _, problem := range []string{"over_limit", "unsafe_name"} {
+		if got := s.counted(t, "kith_files_problems_total", problem); got != 3 {
+			t.Errorf("%s = %v, want 3", problem, got)
+		}
+	}
+}
+
 func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ann, bob := s.sharer(t, "ann"), s.sharer(t, "bob")
@@ -363,6 +388,9 @@ func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 	ann.asks("POST", "/v1/uploads", noise(9)).want(t, 507, "no room for files")
 	ann.patches(ref, 0, noise(9)).want(t, 507, "no room for files")
 	s.hasProblem(t, "disk_full")
+	if got := s.readiness(t); !strings.Contains(got, "uploads are refused") {
+		t.Errorf("/readyz says %s, want a warning", got)
+	}
 	s.say(t, "ann", s.direct(t), "Messages go on.")
 	s.end(t)
 
@@ -386,6 +414,12 @@ func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
 	moved := filepath.Join(elsewhere, "moved")
 	must(t, os.Rename(filepath.Join(dir, filesFolder), moved))
 	serve(t, dir, "files.dir="+moved).sharer(t, "ann").gets("/v1/files/"+ref, []byte("hers"))
+}
+
+func TestABucketThatDoesNotExistIsReportedBeforeTheFirstUpload(t *testing.T) {
+	c := objectstest.S3(t)
+	s := serve(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
+	soon(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })
 }
 
 func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {

@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./copied-1t5hAxR0.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-C5HQ41Mr.js";
