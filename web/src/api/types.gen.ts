@@ -309,7 +309,7 @@ export interface Methods {
    * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
    * place, or else a member. A channel needs such an admin. Somebody who was only added and has never
    * written inherits no channel or open group, and another group only if there is no other heir.
-   * Nor does somebody inherit a channel or an open group who has blocked the caller.
+   * Nobody inherits who has blocked the caller, or whoever has added them.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
@@ -328,7 +328,8 @@ export interface Methods {
    * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
    * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
    * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
-   * Nobody gets a higher role from somebody whom they have blocked.
+   * Nobody gets a higher role from somebody whom they have blocked. Whoever has blocked the person who added them
+   * gets one only from somebody who could add them.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */
@@ -519,7 +520,8 @@ export interface Methods {
   /**
    * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
    * If that was the anchor, it stays the anchor for a week.
-   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week.
+   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week, after which the
+   * old one is gone for good.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
   /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
@@ -1321,7 +1323,7 @@ export type Reason =
   | 'EXCEPTION'
   /** The audience that the person has chosen, or the default. */
   | 'RULE'
-  /** The audience is smaller than that, because the person is a minor. */
+  /** The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them. */
   | 'MINOR';
 
 /** A PrivacyException allows or refuses an act to one person, whatever the audience is. */
@@ -3730,8 +3732,6 @@ export type SecurityEntryWhat =
   | 'SUSPENDED'
   | 'REINSTATED'
   | 'CREDENTIAL_REPLACED'
-  /** A former anchor has come back. detail: its label. */
-  | 'CHANGE_UNDONE'
   /** It has to wait. */
   | 'TAKE_BACK_BEGUN'
   | 'TAKE_BACK_STOPPED'
@@ -4041,8 +4041,8 @@ export interface FinishSignInRequest {
   request_id?: string;
   /**
    * Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
-   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, and a deletion
-   * that waits is taken back. A second password that is a week old is asked for, and stays. If this device has to
+   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
+   * that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
    * wait, the rest waits with it: see take_back in Credentials.List.
    */
   take_back?: boolean;
@@ -4166,7 +4166,7 @@ export interface FormerItem {
 
 /**
  * A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
- * can change a credential or delete the account. Warn of it on all other devices.
+ * can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
  */
 export interface TakeBackItem {
   /** Unix milliseconds. */
@@ -4270,7 +4270,8 @@ export interface RecognizeDeviceRequest {
   device_id?: string;
   /**
    * It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-   * credentials that they have added are removed, except a second password and the last way to sign in.
+   * credentials that they have added are removed, except a second password, the last way to sign in, and those of a
+   * device that was recognized before, or let in by a link.
    */
   stranger?: boolean;
 }

@@ -1,0 +1,1 @@
+export{n as askRemove}from"./list-CT7-PZLx.js";
