@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint unit race sim soak clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run build test check lint unit race sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -34,6 +34,9 @@ sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the
 soak:     ## a simulated town over four months, with a steady load; PERDAY=n calls a day
 	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v
 
+attack:   ## attack people nearby, and write what was achieved to geo/ATTACK.md
+	@scripts/attack
+
 nightly:  ## crash simulation for hours
 	$(MAKE) sim FOR=8h
 
@@ -54,7 +57,7 @@ fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
 
 bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
-	$(GO) test ./bench -run '^$$' -bench 'Login|People|May' -benchtime 200x
+	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby' -benchtime 200x
 	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
 	$(GO) test ./cmd/cli -run '^$$' -bench Crowd -benchtime 20x
 	@scripts/build

@@ -6,8 +6,9 @@ import (
 )
 
 const (
-	// samePlace is the distance in metres within which two fixes are of one place.
-	samePlace = 100
+	// samePlace is the distance in metres within which two fixes are of one place. With 100, the rare fixes that are
+	// far off betray a third of all homes: see TestNoHomeIsFoundAfterSixtyNights.
+	samePlace = 250
 	// maxStays bounds the places that a phone remembers. Those that it has not seen for longest go first.
 	maxStays = 200
 	// stayLife is how long it remembers a place without a visit.

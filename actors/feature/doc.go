@@ -43,7 +43,7 @@
 //   - A server key can call every method as a user. With as_tenant it can also call it in nobody's
 //     name: the caller is then an owner without a member number (see Messages.Send).
 //   - The request of a command has a string request_id, with which the kernel recognises
-//     retries. A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
+//     retries, unless it is unnoted (see nearby.proto). A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
 //   - An event contains what a client needs to update its screen. Use HISTORY for messages,
 //     CHANGE for changes that rows also contain, and SIGNAL for events that may be lost.
 //   - Rows that are not needed for ever name the field with their time and the policy key with how

@@ -191,6 +191,7 @@ func (d *driver) end() {
 	d.compareFriends()
 	d.comparePages()
 	d.compareNames()
+	d.compareDistricts()
 	d.compareFiles()
 	d.verify()
 	if err := w.crash(false); err != nil {

@@ -25,6 +25,8 @@ type oracle struct {
 
 	readable   map[string]bool // the result of words after readableAt commits
 	readableAt int
+
+	hidden map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
 }
 
 // A talk is what the oracle knows about one conversation.
@@ -77,7 +79,8 @@ type saying struct {
 
 func newOracle(w *world) *oracle {
 	return &oracle{
-		w: w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
+		hidden: map[entity.Ref]bool{},
+		w:      w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[sharer]bool{},
 		blocked: map[entity.Ref]map[string]bool{},
 	}
@@ -260,6 +263,8 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 	switch req := c.Req.(type) {
 	case *pb.ReactRequest:
 		return func() { o.talk(c.To).thinks(c.Caller.User, req, reply.(*pb.ReactResponse).Seq) }
+	case *pb.ShowNearbyRequest, *pb.MoveNearbyRequest, *pb.HideNearbyRequest:
+		return func() { o.strolled(c, reply) }
 	case *pb.PinRequest:
 		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
@@ -348,6 +353,8 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongPins(c, reply)
 	case *pb.ScheduledResponse:
 		problem = o.wrongScheduled(c, reply)
+	case *pb.FindNearbyResponse:
+		problem = o.wrongNearby(c, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
 	}

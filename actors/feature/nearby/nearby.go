@@ -1,6 +1,6 @@
 // Package nearby shows people to each other who are in the same part of the map, and tells nobody more than the
 // area that somebody is in. Whoever has enough accounts can list everybody's area; nothing here tries to stop that,
-// and everything makes it all that they get. attack_test.go in package feature plays them.
+// and everything makes it all that they get. geo/ATTACK.md has what they achieve.
 //
 // The user's own row says where they are shown (nearby.go). A district knows who may be there, and each answer asks
 // the rows of these people (find.go).

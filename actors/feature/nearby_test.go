@@ -1,0 +1,253 @@
+package feature_test
+
+import (
+	"bytes"
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+var longAttack = flag.Bool("attack", false, "attack people nearby with more accounts, and in more worlds")
+
+var louvre = geo.Point{Lat: 48.861, Lng: 2.336}
+
+func cellAt(p geo.Point) string { return geo.At(p, geo.Finest).String() }
+
+func (s *server) shows(user, cell string, minutes uint32) {
+	s.t.Helper()
+	do[*pb.GiveConsentResponse](s, caller(1, user), "Consents.Give", &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
+	do[*pb.ShowNearbyResponse](s, caller(1, user), "Nearby.Show", &pb.ShowNearbyRequest{Cell: cell, Minutes: minutes})
+}
+
+func (s *server) finds(user, cursor string) *pb.FindNearbyResponse {
+	s.t.Helper()
+	return do[*pb.FindNearbyResponse](s, caller(1, user), "Nearby.Find", &pb.FindNearbyRequest{Cursor: cursor})
+}
+
+func (s *server) passes(d time.Duration) {
+	if err := s.Advance(d); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// spyOn returns all that an attacker gets, who has accounts all around a place and asks with them each minute,
+// while somebody goes where they go.
+func spyOn(t *testing.T, bug entity.Bug, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
+	s, reach := newServer(t), 1
+	if s.Planted = bug; *longAttack {
+		reach = 3
+	}
+	var spies []string
+	for i := -reach; i <= reach; i++ {
+		for j := -reach; j <= reach; j++ {
+			spies = append(spies, fmt.Sprint("spy", len(spies)))
+			s.shows(spies[len(spies)-1], cellAt(geo.Point{Lat: around.Lat + float64(i)*.012, Lng: around.Lng + float64(j)*.025}), 600)
+		}
+	}
+	s.shows("target", cellAt(target(0)), 600)
+	for minute := range minutes {
+		next := s.Now().Add(time.Minute)
+		do[*pb.MoveNearbyResponse](s, caller(1, "target"), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(target(minute))})
+		for _, spy := range spies {
+			b, _ := s.finds(spy, "").MarshalVT()
+			if answers = append(answers, string(b)); !bytes.Contains(b, []byte("target")) {
+				t.Fatalf("%s does not see the target, so the attack proves nothing", spy)
+			}
+		}
+		s.passes(next.Sub(s.Now()))
+	}
+	return answers
+}
+
+func TestNobodyIsFoundMoreExactlyThanTheirArea(t *testing.T) {
+	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area that has lost some of its parts to a town.
+	area := geo.World().Shown(geo.At(south, geo.Finest))
+	var inside []geo.Point
+	for i := range 25 * 25 {
+		p := geo.Point{Lat: south.Lat + float64(i/25-12)*.001, Lng: south.Lng + float64(i%25-12)*.003}
+		if geo.World().Shown(geo.At(p, geo.Finest)) == area {
+			inside = append(inside, p)
+		}
+	}
+	minutes := 20
+	if *longAttack {
+		minutes = len(inside)
+	}
+	for _, bug := range []entity.Bug{entity.NoBug, entity.CellShown} {
+		stands := spyOn(t, bug, south, minutes, func(int) geo.Point { return inside[0] })
+		walks := spyOn(t, bug, south, minutes, func(minute int) geo.Point { return inside[(minute*37+80)%len(inside)] })
+		differ := 0
+		for i := range stands {
+			if stands[i] != walks[i] {
+				differ++
+			}
+		}
+		fmt.Printf("| place | %s | %d | %d |\n", bug, len(stands), differ)
+		if (differ > 0) != (bug != entity.NoBug) {
+			t.Errorf("with the bug %s, %d answers say where in the area somebody is", bug, differ)
+		}
+	}
+}
+
+func TestNobodyLearnsTheMinuteInWhichABorderWasCrossed(t *testing.T) {
+	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
+	beyond, step := geo.Point{Lat: 48.861, Lng: 2.352}, 6
+	if *longAttack {
+		step = 1
+	}
+	for _, bug := range []entity.Bug{entity.NoBug, entity.MoveShownAtOnce} {
+		worlds, apart := 0, map[string]bool{}
+		for crosses := 1; crosses < minutes; crosses += step {
+			worlds++
+			apart[strings.Join(spyOn(t, bug, louvre, minutes+15, func(minute int) geo.Point {
+				if minute >= crosses {
+					return beyond
+				}
+				return louvre
+			}), "\n")] = true
+		}
+		fmt.Printf("| minute | %s | %d | %d |\n", bug, worlds, len(apart))
+		if len(apart) < 2 || (len(apart) > ticks) != (bug != entity.NoBug) {
+			t.Errorf("with the bug %s, %d of %d minutes can be told apart", bug, len(apart), worlds)
+		}
+	}
+}
+
+// A timer can be late. If the next move then took the place of the one that is due, others would see that minute.
+func TestAMoveThatIsDueStaysWhenTheNextOneComes(t *testing.T) {
+	s, me := newServer(t), caller(1, ann)
+	s.shows(ann, cellAt(louvre), 0)
+	first := do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.861, Lng: 2.352})})
+	s.passes(time.UnixMilli(first.From).Sub(s.Now()) - time.Millisecond) // The next call is after the tick, and before the timer.
+	do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.87, Lng: 2.3})})
+	if got := do[*pb.NearbyStateResponse](s, me, "Nearby.State", &pb.NearbyStateRequest{}); got.Area != first.Area {
+		t.Errorf("she is shown in %s, want %s", got.Area, first.Area)
+	}
+}
+
+func TestFindAgreesWithAScanOfAllUsers(t *testing.T) {
+	const people = 20
+	r, s, compared := rand.New(rand.NewPCG(1, 9)), newServer(t), 0
+	anybody := func() string { return fmt.Sprint("u", r.IntN(people)) }
+	cell := func() string {
+		return geo.At(geo.Point{Lat: 48.86 + r.NormFloat64()*.08, Lng: 2.35 + r.NormFloat64()*.12}, min(geo.Finest, geo.Coarsest+r.IntN(9))).String()
+	}
+	scan := func() map[string]geo.Area {
+		where := map[string]geo.Area{}
+		for i := range people {
+			who := fmt.Sprint("u", i)
+			if a, shown := geo.Parse(do[*pb.NearbyStateResponse](s, caller(1, who), "Nearby.State", &pb.NearbyStateRequest{}).Area); shown {
+				where[who] = a
+			}
+		}
+		return where
+	}
+	for range 100 {
+		s.shows(anybody(), cell(), 1+r.Uint32N(600))
+		s.shows(anybody(), cell(), 1+r.Uint32N(600))
+		s.try(caller(1, anybody()), "Nearby.Hide", &pb.HideNearbyRequest{})
+		for range 8 {
+			s.try(caller(1, anybody()), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cell()})
+		}
+		s.passes(time.Duration(r.IntN(1500)) * time.Second)
+		where, me, got, want := scan(), anybody(), map[string]uint32{}, map[string]uint32{}
+		s.passes(0)
+		reply, _ := s.try(caller(1, me), "Nearby.Find", &pb.FindNearbyRequest{})
+		if where[me] == 0 || !maps.Equal(where, scan()) { // Each call takes a second, and somebody's tick was among them.
+			continue
+		}
+		for _, p := range reply.(*pb.FindNearbyResponse).People {
+			got[p.UserId] += p.WithinKm
+		}
+		for who, a := range where {
+			if km, near := geo.Within(where[me], a); near && who != me && slices.Contains(where[me].In(geo.Coarsest).Around(), a.In(geo.Coarsest)) {
+				want[who] = km
+			}
+		}
+		if compared += len(want); !maps.Equal(got, want) {
+			t.Fatalf("%s finds %v, want %v", me, got, want)
+		}
+	}
+	if compared < 100 {
+		t.Errorf("only %d people were found", compared)
+	}
+}
+
+func TestPagesOfACrowdHaveEverybodyOnceAndCountNobodyWhoHides(t *testing.T) {
+	s, next := newServer(t), cellAt(geo.Point{Lat: 48.861, Lng: 2.352})
+	s.shows(ann, cellAt(louvre), 0)
+	s.shows("bob", cellAt(louvre), 0)
+	for i := range 230 {
+		s.shows(fmt.Sprint("fan", i), next, 0)
+	}
+	pages := func(who string) (all []string) {
+		for page := s.finds(who, ""); ; page = s.finds(who, page.Cursor) {
+			for _, p := range page.People {
+				all = append(all, p.UserId)
+			}
+			if page.Cursor == "" {
+				return all
+			}
+		}
+	}
+	before := pages(ann)
+	if different := slices.Compact(slices.Sorted(slices.Values(before))); len(before) != 200 || len(different) != 200 || before[0] != "bob" {
+		t.Errorf("she finds %d people, %d different ones, and first %s", len(before), len(different), before[0])
+	}
+	if bobs := pages("bob"); slices.Equal(slices.Sorted(slices.Values(bobs[1:50])), slices.Sorted(slices.Values(before[1:50]))) {
+		t.Error("everybody sees the same part of a crowd")
+	}
+	for i := range 70 {
+		shy := fmt.Sprint("shy", i)
+		s.shows(shy, []string{next, cellAt(louvre)}[i%2], 0)
+		do[*pb.SetPrivacyResponse](s, caller(1, shy), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+	}
+	if !slices.Equal(pages(ann), before) {
+		t.Error("people whom she may not see change her list")
+	}
+	first := s.finds(ann, "")
+	do[*pb.BlockResponse](s, caller(1, before[60]), "Privacy.Block", &pb.BlockRequest{UserId: ann})
+	if second := s.finds(ann, first.Cursor); strings.Contains(fmt.Sprint(second), `"`+before[60]+`"`) {
+		t.Error("the second page has somebody who has blocked her since the first")
+	}
+}
+
+// What is in no row leaves the files with the next purge: see package storage.
+func TestNoRowSaysWhereSomebodyWas(t *testing.T) {
+	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}
+	for name, ends := range map[string]func(*server){
+		"hidden":       func(s *server) { s.try(caller(1, ann), "Nearby.Hide", &pb.HideNearbyRequest{}) },
+		"time is over": func(s *server) { s.passes(3 * time.Hour) },
+		"erased":       func(s *server) { s.try(caller(1, ann), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: ann}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			knows := func(a geo.Area) (found bool) {
+				district := binary.BigEndian.AppendUint64(nil, a.District())
+				_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
+					found = bytes.Contains(key, district) || bytes.Contains(val, []byte(a.String())) || bytes.Contains(val, binary.LittleEndian.AppendUint64(nil, uint64(a)))
+					return !found
+				})
+				return found
+			}
+			s.shows(ann, cells[0].String(), 0)
+			do[*pb.MoveNearbyResponse](s, caller(1, ann), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cells[1].String()})
+			if s.passes(15 * time.Minute); knows(cells[0]) || !knows(cells[1]) {
+				t.Errorf("after her move the rows know the first area: %v, and the second: %v", knows(cells[0]), knows(cells[1]))
+			}
+			if ends(s); knows(cells[1]) {
+				t.Error("the rows still know her area")
+			}
+		})
+	}
+}

@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// places has cells in two districts, with the areas that others are told for them.
+var places = map[string]struct {
+	area     string
+	district uint64
+}{
+	"881fb4675bfffff": {"881fb4675bfffff", 557755190476799},
+	"881fb46751fffff": {"881fb46751fffff", 557755190476799},
+	"8808ed351bfffff": {"8708ed351ffffff", 157039036727295},
+}
+
+// stroll plans that two people show themselves, move and look for each other.
+func (d *driver) stroll() {
+	cell := func() string { return d.pick(slices.Sorted(maps.Keys(places))...) }
+	for range 2 {
+		who := d.signer(d.pick(people...))
+		for _, req := range []proto.Message{
+			&pb.GiveConsentRequest{Purpose: "nearby", Version: 1}, &pb.ShowNearbyRequest{Cell: cell(), Minutes: 1 + d.w.rng.Uint32N(40)},
+			&pb.MoveNearbyRequest{Cell: cell()}, &pb.FindNearbyRequest{},
+		} {
+			d.planned = append(d.planned, d.own(who, req))
+		}
+	}
+}
+
+// strolled checks the reply to a command about people nearby, and notes who has hidden.
+func (o *oracle) strolled(c *entity.Call, reply proto.Message) {
+	const tick = 15 * 60 // seconds
+	cell, area := "", ""
+	switch reply := reply.(type) {
+	case *pb.HideNearbyResponse:
+		o.hidden[c.To] = true
+	case *pb.ShowNearbyResponse:
+		cell, area = c.Req.(*pb.ShowNearbyRequest).Cell, reply.Area
+		delete(o.hidden, c.To)
+	case *pb.MoveNearbyResponse:
+		cell, area = c.Req.(*pb.MoveNearbyRequest).Cell, reply.Area
+		if reply.From != 0 && uint64(reply.From)%(tick*1000) != c.To.ID%tick*1000 {
+			o.w.fail("others see a move of %s at %d, which is not their tick", c.Caller.User, reply.From)
+		}
+	}
+	if want, known := places[cell]; known && area != want.area {
+		o.w.fail("%s is shown in %s, want %s", c.Caller.User, area, want.area)
+	}
+}
+
+func (o *oracle) wrongNearby(c *entity.Call, reply *pb.FindNearbyResponse) string {
+	for _, p := range reply.People {
+		if o.hidden[entity.User(c.To.Tenant, p.UserId)] {
+			return p.UserId + " has hidden"
+		}
+	}
+	return ""
+}
+
+// compareDistricts checks at the end that everybody who is shown stands in their area, and nobody anywhere else.
+func (d *driver) compareDistricts() {
+	var got, want []string
+	for _, user := range people {
+		who := d.signer(user)
+		d.w.reg.Look(d.w.check.durable, who, d.w.check.asker(who.Ref()), func(v *entity.View) {
+			if row, ok := entity.OneRow[pb.Shown]().Get(v); ok {
+				want = append(want, user+" in "+row.Area)
+			}
+		})
+	}
+	for _, place := range places {
+		req := &pb.AroundRequest{District: place.district, Limit: 100}
+		_, _ = fmt.Sscanf(place.area, "%x", &req.Area) // It is written above.
+		c := d.own(d.signer(people[0]), req)
+		for _, user := range d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply.(*pb.AroundResponse).UserIds {
+			got = append(got, user+" in "+place.area)
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		d.w.fail("the districts have %q, and the users say %q", got, want)
+	}
+}

@@ -1,0 +1,62 @@
+package bench
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"syscall"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of BenchmarkNearby")
+
+// BenchmarkNearby measures a page of people nearby as a city fills, and a move, through the real host and store.
+func BenchmarkNearby(b *testing.B) {
+	w, r, centre := newLoginServer(b, 0), rand.New(rand.NewPCG(1, 1)), geo.Point{Lat: 48.861, Lng: 2.336}
+	number, _ := w.host.Tenant(tenant)
+	person := func(i int) entity.Caller {
+		who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i))
+		return who
+	}
+	stadium, shown := geo.At(centre, geo.Finest).String(), 0
+	fill := func(people int, cell func() string) {
+		var all sync.WaitGroup
+		for room := make(chan struct{}, 256); shown < people; shown++ {
+			who, show := person(shown), &pb.ShowNearbyRequest{Cell: cell()}
+			room <- struct{}{}
+			all.Go(func() {
+				w.call(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
+				w.call(who, "Nearby.Show", show)
+				<-room
+			})
+		}
+		all.Wait()
+	}
+	measure := func(name string, call func(i int)) {
+		b.Run(name, func(b *testing.B) {
+			began := cpuOf(b, syscall.RUSAGE_SELF)
+			for i := 0; b.Loop(); i++ {
+				call(i)
+			}
+			b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
+		})
+	}
+	me := person(0)
+	find := func(int) { w.call(me, "Nearby.Find", &pb.FindNearbyRequest{}) }
+	fill(2, func() string { return stadium })
+	measure("Find among 2", find)
+	fill(1000, func() string {
+		return geo.At(geo.Point{Lat: centre.Lat + r.NormFloat64()*.02, Lng: centre.Lng + r.NormFloat64()*.03}, geo.Finest).String()
+	})
+	measure("Find in a city of 1000", find)
+	fill(*crowd, func() string { return stadium })
+	measure(fmt.Sprint("Find in a stadium of ", *crowd), find)
+	cells := []string{stadium, geo.At(geo.Point{Lat: 48.87, Lng: 2.35}, geo.Finest).String()}
+	measure("Move that changes nothing", func(int) { w.call(me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: stadium}) })
+	measure("Move without its tick", func(i int) { w.call(me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cells[(i+1)%2]}) })
+}
