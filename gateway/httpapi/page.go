@@ -38,7 +38,7 @@ const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img
 var pageFields = [][2]string{
 	{"Content-Security-Policy", pagePolicy},
 	{"Referrer-Policy", "no-referrer"},
-	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(), microphone=(self), payment=(), usb=()"},
+	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(self), microphone=(self), payment=(), usb=()"},
 	{"Vary", "Accept-Encoding"},
 }
 
