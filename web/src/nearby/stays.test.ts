@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import areas from '../../../geo/testdata/areas.tsv?raw';
+import vectors from '../../../geo/testdata/stays.tsv?raw';
+import { outlines } from './outlines.ts';
+import { cellFor, type Fix, type Stays } from './stays.ts';
+
+const rows = (text: string) => text.split('\n').filter((line) => line && !line.startsWith('#')).map((line) => line.split('\t') as [string, string, string, string, string]);
+const day = 86_400_000;
+
+/** phone returns a device that keeps its memory as text, like a page. */
+function phone() {
+  const device = {
+    stays: {} as Stays,
+    says(fix: Partial<Fix>) {
+      const [cell, next] = cellFor(device.stays, { lat: 0, lng: 0, accuracy: 20, at: 0, ...fix });
+      device.stays = JSON.parse(JSON.stringify(next));
+      return cell;
+    },
+  };
+  return device;
+}
+
+test('a page says the same cells as the phone of the vectors', () => {
+  const { says } = phone();
+  expect(rows(vectors).length).toBeGreaterThan(10);
+  expect(rows(vectors).map(([lat, lng, accuracy], at) => says({ lat: +lat, lng: +lng, accuracy: +accuracy, at }))).toEqual(rows(vectors).map((row) => row[4]));
+});
+
+test.each(rows(areas))('a first fix is in the cell that the server computes: %s', (_, lat, lng, cell) => {
+  expect(phone().says({ lat: +lat, lng: +lng })).toBe(cell);
+});
+
+test.each(rows(areas))('an area is drawn around the middle, in its true size: %s', (_, _lat, _lng, _cell, area) => {
+  const [least, most] = { 5: [5, 11], 7: [1, 1.6], 8: [0.35, 0.6] }[area[1]!]!;
+  for (const [x, y] of outlines(area).own) {
+    expect(Math.hypot(x, y)).toBeGreaterThan(least!);
+    expect(Math.hypot(x, y)).toBeLessThan(most!);
+  }
+});
+
+test('a place is forgotten after 90 days without a visit', () => {
+  const [home, overTheBorder] = [{ lat: 48.868399, lng: 2.33453 }, { lat: 48.868249, lng: 2.33453 }];
+  for (const [days, cell] of [[90, '881fb46665fffff'], [91, '881fb4675bfffff']] as const) {
+    const { says } = phone();
+    for (const fix of [home, home, { lat: 48.85, lng: 2.3 }]) says(fix);
+    expect(says({ ...overTheBorder, at: days * day })).toBe(cell);
+  }
+});
+
+test('only the latest 200 places are remembered', () => {
+  const device = phone();
+  for (let i = 0; i < 2 * 210; i++) device.says({ lat: Math.floor(i / 2) / 10 });
+  expect(device.stays.known).toHaveLength(200);
+  expect(device.stays.known![0]!.lat).toBe(1);
+});
