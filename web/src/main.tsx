@@ -1,5 +1,6 @@
 // The page begins here: who is signed in, in which language, and what the address asks for.
 
+import { computed } from '@preact/signals';
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './look/kith.css';
@@ -16,18 +17,23 @@ import { Lazy } from './look/lazy.tsx';
 import { closeSheet, Sheets } from './look/sheet.tsx';
 import { Strip, Toast } from './look/strip.tsx';
 import { Conversation } from './messages/conversation.tsx';
+import { nearby, offered } from './nearby/own.ts';
 import { wanting } from './people/follows.ts';
 import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';
 import './profiles/copy.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
-import { readRoute, route, toPerson, toSettings } from './route.ts';
+import { readRoute, route, toNearby, toPerson, toSettings } from './route.ts';
 import { dialogs, me, nameOf, person, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
 import { language, number, preferred, speak, t } from './text/index.ts';
 
+/** Where the server has said that it offers no people nearby, their address is like an unknown one. */
+const unoffered = computed(() => Boolean(nearby.value) && !offered.value);
+
 function App() {
   const at = route.value;
+  const near = at.at === 'nearby' && !unoffered.value;
   useEffect(() => {
     document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
   }, [unread.value]);
@@ -35,9 +41,10 @@ function App() {
   return (
     <>
       <Strip />
-      <div class={`frame ${at.at === 'settings' ? 'settings' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
+      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
         <Rail />
-        <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" /> : <><Chats /><Chat /></>}</main>
+        <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />
+          : near ? <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" /> : <><Chats /><Chat /></>}</main>
       </div>
       <Menu />
       <Sheets />
@@ -57,6 +64,8 @@ function Rail() {
         {unread.value > 0 && <span class="badge">{number(unread.value)}<span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
         {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
+      {offered.value && <a class="go" href={toNearby} aria-current={here(at === 'nearby')}><Icon name="nearby" /><span>{t.nearby}</span>
+        {nearby.value?.area && <span class="badge dot"><span class="sr"> {t.shownNearby}</span></span>}</a>}
       <span class="rest" />
       <a class="go" href={toSettings()} aria-current={here(at === 'settings')}><Icon name="settings" /><span>{t.settings}</span></a>
       <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}><PersonFace id={me.value} size={36} presence /></a>

@@ -5,6 +5,7 @@ import { signal } from '@preact/signals';
 export type Route =
   | { at: 'chats' }
   | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
+  | { at: 'nearby' }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
 
@@ -12,6 +13,7 @@ const read = (): Route => {
   const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
   if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
+  if (at === 'nearby') return { at };
   try {
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
   } catch { /* A broken address is like an unknown one. */ }
@@ -24,5 +26,6 @@ addEventListener('hashchange', readRoute);
 
 export const toChat = (conversation: number, further?: number | 'details' | 'files') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
+export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };

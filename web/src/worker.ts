@@ -25,7 +25,8 @@ async function fill() {
   const files = Object.values(await (await fetch('/files.json')).json() as Record<string, Built>);
   const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
   const cache = await caches.open(place);
-  await cache.addAll([page, ...[...names].map((name) => `/${name}`)]);
+  const wanted = [...names].filter((name) => !name.startsWith('assets/h3-js')); // It is large, and only for people who show themselves nearby.
+  await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
   for (const old of await cache.keys()) {
     const { pathname } = new URL(old.url);
     if (pathname.startsWith('/assets/') && !names.has(pathname.slice(1))) await cache.delete(old);

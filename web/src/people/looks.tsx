@@ -8,6 +8,7 @@ import { sharedGroup } from '../groups/acquaintances.ts';
 import { picking } from '../groups/pick.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
+import { offered } from '../nearby/own.ts';
 import { Portrait } from '../profiles/person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
@@ -64,7 +65,8 @@ export function Looks() {
 
 function Card({ seen: { card, decisions }, who }: { seen: Seen; who: string }) {
   const why = (d: PrivacyDecision) => (d.reason === 'RULE' ? say.audiences[d.audience as Chosen].only : d.reason === 'MINOR' ? say.asMinor : say.notFor(who));
-  const hidden = decisions.filter((d) => !d.allowed && d.act! in say.acts && d.act !== 'SEND_MESSAGE'); // The button says that.
+  const hidden = decisions.filter((d) => d.act !== 'SEE_NEARBY' || offered.value)
+    .filter((d) => !d.allowed && d.act! in say.acts && d.act !== 'SEND_MESSAGE'); // The button says that.
   return (
     <>
       <div class="card"><Portrait person={{ ...card, user_id: me.value }}><span class="button main">{card.may_write ? say.message : say.sendRequest}</span></Portrait></div>

@@ -51,9 +51,25 @@ export async function save(key: string, value: unknown): Promise<void> {
   else memory.delete(key);
 }
 
+/** places are where the person has stayed (nearby/locate.ts). They are in local storage, which all tabs read without waiting. */
+export const places = {
+  unstored: undefined as string | undefined,
+  get(): string | undefined {
+    try { return this.unstored ?? localStorage.getItem(`${name}/places`) ?? undefined; } catch { return undefined; }
+  },
+  put(text: string | undefined) {
+    this.unstored = undefined;
+    try {
+      if (text) localStorage.setItem(`${name}/places`, text);
+      else localStorage.removeItem(`${name}/places`);
+    } catch { this.unstored = text; }
+  },
+};
+
 /** erase forgets everything of this person. */
 export async function erase(): Promise<void> {
   memory.clear();
+  places.put(undefined);
   (await db)?.close();
   db = Promise.resolve(undefined);
   try { await done(indexedDB.deleteDatabase(name)); } catch { /* There was no storage. */ }

@@ -8,6 +8,8 @@ export const en = {
   // The frame
   chats: 'Chats',
   people: 'People',
+  nearby: 'Nearby',
+  shownNearby: 'you are shown',
   settings: 'Settings',
   yourProfile: (name: string) => `${name}, your profile`,
   offline: 'Offline.',

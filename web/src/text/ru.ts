@@ -9,6 +9,8 @@ const members = forms('# участник', '# участника', '# учас�
 export const ru: Text = {
   chats: 'Чаты',
   people: 'Люди',
+  nearby: 'Рядом',
+  shownNearby: 'вас видно',
   settings: 'Настройки',
   yourProfile: (name) => `${name}, ваш профиль`,
   offline: 'Нет связи.',

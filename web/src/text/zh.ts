@@ -9,6 +9,8 @@ const members = count('# 位成员');
 export const zh: Text = {
   chats: '聊天',
   people: '联系人',
+  nearby: '附近',
+  shownNearby: '你正在显示',
   settings: '设置',
   yourProfile: (name) => `${name}，你的资料`,
   offline: '未连接网络。',

@@ -44,7 +44,10 @@ export const en = {
   withdrawnByGuardian: 'Withdrawn by your guardian',
   neverAgreed: 'You have not agreed to anything yet.',
   wardPurposes: { contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' } },
-  purposes: { contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' } },
+  purposes: {
+    contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
+    nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
+  },
 
   deleteAccount: 'Delete account',
   goes: ['Your profile, contacts, settings and drafts', 'Your username and phone number: others can have them', 'Your place in groups and channels. Groups of yours get another owner. A channel of yours ends, unless it has an admin'],

@@ -46,7 +46,10 @@ export const zh: Words = {
   withdrawnByGuardian: '已由你的监护人撤回',
   neverAgreed: '你还没有同意过任何内容。',
   wardPurposes: { contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' } },
-  purposes: { contacts: { name: '手机通讯录', says: '用来显示其中谁在这里。关闭后会删除。' } },
+  purposes: {
+    contacts: { name: '手机通讯录', says: '用来显示其中谁在这里。关闭后会删除。' },
+    nearby: { name: '向附近的人显示区域', says: '在你选择的时长内，向附近的人显示你所在的区域。关闭后你会立即隐藏。' },
+  },
 
   deleteAccount: '注销账号',
   goes: ['你的个人资料、联系人、设置和草稿', '你的用户名和手机号：其他人可以使用', '你在群组和频道中的位置。你的群组会有新的群主。没有管理员的频道会被解散'],

@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./copied-Do41Ym9F.js";

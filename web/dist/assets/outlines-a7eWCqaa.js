@@ -1,0 +1,1 @@
+import{n as e,o as t,t as n}from"./h3-js.es-C3lBGHZF.js";var r=6371,i=5;function a(a){let{sin:s,cos:c}=Math,[l,u]=o(e(a)),d=e=>n(e).map(o).map(([e,t])=>[r*c(e)*s(t-u),r*(s(l)*c(e)*c(t-u)-c(l)*s(e))]);return{own:d(a),around:t(a,i).map(d)}}var o=([e,t])=>[e*Math.PI/180,t*Math.PI/180];export{a as outlines};

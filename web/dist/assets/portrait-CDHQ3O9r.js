@@ -1,0 +1,1 @@
+import{P as e,V as t,_t as n,tt as r}from"./first-C3DHWNX8.js";function i({dialog:i,says:a,children:o}){return n(`div`,{class:`profile`,children:[n(r,{dialog:i,size:88}),n(`h2`,{dir:`auto`,children:t(i)}),n(`p`,{class:`small soft`,children:e(i)}),a&&n(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-D8hW1Btf.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-CJBd8F2T.js";

@@ -1,1 +1,0 @@
-import{Jt as e,st as t}from"./first-Ce9h8jsh.js";import{t as n}from"./all-mAaF4JHV.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

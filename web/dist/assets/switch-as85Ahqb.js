@@ -1,0 +1,1 @@
+import{en as e,pt as t}from"./first-C3DHWNX8.js";import{t as n}from"./all-_H4WljH_.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-BCb1SnN_.js","assets/first-Ce9h8jsh.js","assets/first--BSNdFyU.css"])))=>i.map(i=>d[i]);
-import{On as e,mn as t}from"./first-Ce9h8jsh.js";var n={en:async()=>(await e(async()=>{let{en:e}=await import(`./en-DqdVO-lO.js`);return{en:e}},[])).en,ru:async()=>(await e(async()=>{let{ru:e}=await import(`./ru-BCb1SnN_.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await e(async()=>{let{zh:e}=await import(`./zh-D34vmGvQ.js`);return{zh:e}},[])).zh},r;await t(async e=>{r=await n[e]()});export{r as t};

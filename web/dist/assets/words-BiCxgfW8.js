@@ -1,0 +1,2 @@
+const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-BE9k0btQ.js","assets/first-C3DHWNX8.js","assets/first-C6ZVluTm.css"])))=>i.map(i=>d[i]);
+import{Fn as e,xn as t}from"./first-C3DHWNX8.js";var n={en:async()=>(await e(async()=>{let{en:e}=await import(`./en-DLnljE2r.js`);return{en:e}},[])).en,ru:async()=>(await e(async()=>{let{ru:e}=await import(`./ru-BE9k0btQ.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await e(async()=>{let{zh:e}=await import(`./zh-cyf2mRFf.js`);return{zh:e}},[])).zh},r;await t(async e=>{r=await n[e]()});export{r as t};

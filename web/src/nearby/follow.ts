@@ -1,0 +1,54 @@
+// While this device says where the person is, it tells the server when they are in another cell:
+// whichever screen is open. It begins when it is loaded. Browsers give no fix to a page that is not seen.
+
+import { effect } from '@preact/signals';
+import { call } from '../api/link.ts';
+import { refusal } from '../store/outbox.ts';
+import { route } from '../route.ts';
+import { complain, hide, locate, permission, recall, tell, trouble } from './locate.ts';
+import { reporting } from './own.ts';
+
+/**
+ * between is the time from one fix to the next, in ms: the server's shortest tick. watchPosition would not
+ * do. Each fix of a walker would be close to the last, so stays.ts would take the whole way for one place.
+ */
+const between = 15 * 60_000;
+
+/** So often the page looks whether a fix is due, in ms. That is also the pause after one that has failed. */
+const glance = 60_000;
+
+const due = () => reporting.peek() && Math.abs(Date.now() - (recall().at ?? 0)) >= between; // A clock can be set back.
+
+let locating = false;
+
+async function look() {
+  if (!reporting.peek()) return;
+  const state = (await permission())?.state;
+  // Some browsers say "prompt" although they give fixes, so that counts only where it was "granted".
+  if (state === 'denied' || (state === 'prompt' && recall().granted)) return withdrawn();
+  if (locating || document.hidden || !due()) return;
+  locating = true;
+  try {
+    const cell = await locate(due); // Another tab may be faster.
+    if (cell !== recall().said) await tell(cell, () => call('Nearby.Move', { cell }));
+    trouble.value = undefined;
+  } catch (no) {
+    if (no === 'denied') withdrawn();
+    else if (no !== 'offline') complain(no);
+  } finally {
+    locating = false;
+  }
+}
+
+/** withdrawn hides somebody who no longer lets the page know where they are. */
+function withdrawn() {
+  if (!reporting.peek()) return;
+  hide();
+  trouble.value = 'withdrawn';
+  if (route.peek().at !== 'nearby') import('./words.ts').then(({ say }) => { refusal.value = say.troubles.withdrawn; }, () => {}); // The screen still says it.
+}
+
+effect(() => { if (reporting.value) void look(); });
+setInterval(look, glance);
+document.addEventListener('visibilitychange', look);
+void permission().then((status) => status?.addEventListener('change', look));

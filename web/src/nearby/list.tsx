@@ -1,0 +1,86 @@
+// Who is nearby: by distance, without counts or times. Nothing tells the page who has come or gone, so it asks.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { call, open, type Refused } from '../api/link.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Mark } from '../look/mark.tsx';
+import { Wait } from '../look/wait.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import { nameOf, person } from '../store/state.ts';
+import { hear, profiles } from '../store/sync.ts';
+import { find, type Found } from './found.ts';
+import { nearby } from './own.ts';
+import { say } from './words.ts';
+
+/** So often the list is asked for while it is seen, in ms. */
+const refreshEvery = 60_000;
+
+/** After these events the person sees other people. */
+const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged']);
+
+export function List() {
+  const pages = useSignal(1);
+  const found = useFound(pages.value);
+  if (!open.value) return <p class="note small soft">{say.listOffline}</p>;
+  if (!found) return <ul class="folk"><Wait /></ul>;
+  if ('code' in found) return <p class="note small wrong" role="alert">{found.passing ? say.listLater : found.message}</p>;
+  if (!found.rings.length) return <div class="nothing"><Icon name="people" /><h2>{say.nobody}</h2><p class="small soft">{say.nobodySays}</p></div>;
+  return (
+    <>
+      {found.rings.map(([km, people]) => (
+        <section key={km}>
+          <h2 class="head">{say.within(km)}</h2>
+          <ul class="folk" aria-label={say.within(km)}>{people.map((id) => <Row key={id} id={id} />)}</ul>
+        </section>
+      ))}
+      {found.more && <p class="note"><button class="button" onClick={() => { pages.value++; }}>{say.morePeople}</button></p>}
+    </>
+  );
+}
+
+function Row({ id }: { id: string }) {
+  const p = person(id);
+  return (
+    <li><button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
+      <PersonFace id={id} size={44} />
+      <span class="grow"><span class="who"><b class="cut" dir="auto">{nameOf(p)}</b><Mark of={p} /></span>{p.bio && <span class="small soft cut" dir="auto">{p.bio}</span>}</span>
+    </button></li>
+  );
+}
+
+/** useFound keeps no list that it cannot renew: whoever is in it may have hidden. */
+function useFound(pages: number) {
+  const found = useSignal<Found | Refused | undefined>(undefined);
+  const met = useRef(new Set<string>());
+  useEffect(() => {
+    if (!open.value) { found.value = undefined; return; }
+    let latest = 0;
+    const ask = async () => {
+      const turn = ++latest;
+      if (document.hidden) { found.value = undefined; return; }
+      const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: Refused) => no);
+      const strangers = 'code' in now ? [] : now.rings.flatMap(([, people]) => people).filter((id) => !met.current.has(id));
+      await profiles(strangers); // Or their ids would stand there for a moment.
+      for (const id of strangers) met.current.add(id);
+      if (turn === latest) found.value = now;
+    };
+    const again = () => {
+      if (!document.hidden) nearby.refresh(); // No event says that their own move is seen now.
+      void ask();
+    };
+    const shownAgain = () => { if (!document.hidden) again(); };
+    const timer = setInterval(again, refreshEvery);
+    const stop = hear((event) => { if (changesList.has(event.type)) void ask(); });
+    document.addEventListener('visibilitychange', shownAgain);
+    void ask();
+    return () => {
+      latest++;
+      clearInterval(timer);
+      stop();
+      document.removeEventListener('visibilitychange', shownAgain);
+    };
+  }, [pages, open.value, nearby.value?.area]);
+  return found.value;
+}

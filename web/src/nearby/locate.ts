@@ -1,0 +1,81 @@
+// Asks the browser where it is, and turns that into a cell. The point goes into this browser's local
+// storage and nowhere else.
+
+import { signal } from '@preact/signals';
+import { open, Refused } from '../api/link.ts';
+import { places } from '../store/keep.ts';
+import { fixes, nearby } from './own.ts';
+import type { Fix, Stays } from './stays.ts';
+
+/** Memory is what all tabs of a person know together. */
+interface Memory {
+  stays?: Stays;
+  at?: number; // Of the last fix, in Unix milliseconds.
+  said?: string; // The cell that the server has; empty: that is not known.
+  granted?: boolean; // The browser gave the last fix without having to ask.
+}
+
+export function recall(): Memory {
+  try { return JSON.parse(places.get() ?? '{}') as Memory; } catch { return {}; } // What is damaged is forgotten.
+}
+
+const remember = (more: Memory) => places.put(JSON.stringify({ ...recall(), ...more }));
+
+/** A Failure is why there is no cell. `dropped`: it is no longer wanted, so there is nothing to say. */
+export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'dropped';
+
+/** trouble is what has gone wrong last. The screen puts it into words. */
+export const trouble = signal<Failure | Refused | undefined>(undefined);
+
+export function complain(no: unknown) {
+  if (no !== 'dropped') trouble.value = no instanceof Refused || typeof no === 'string' ? no as Failure | Refused : 'noFix';
+}
+
+/** patience is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
+const patience = 20_000;
+
+/** locate returns the cell to say, unless it is no longer wanted when the fix comes. It throws a Failure. */
+export async function locate(wanted: () => boolean): Promise<string> {
+  const { turn } = fixes;
+  const [fix, { cellFor }] = await Promise.all([ask(), import('./stays.ts').catch(() => { throw 'notLoaded'; })]);
+  const granted = (await permission())?.state === 'granted';
+  if (turn !== fixes.turn || !wanted()) throw 'dropped';
+  if (!open.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
+  const [cell, stays] = cellFor(recall().stays ?? {}, fix);
+  remember({ stays, at: fix.at, granted });
+  return cell;
+}
+
+const ask = () => new Promise<Fix>((resolve, reject) => {
+  if (!isSecureContext || !navigator.geolocation) return reject('noService');
+  navigator.geolocation.getCurrentPosition(
+    ({ coords }) => resolve({ lat: coords.latitude, lng: coords.longitude, accuracy: coords.accuracy, at: Date.now() }),
+    (error) => reject(error.code === error.PERMISSION_DENIED ? 'denied' : 'noFix'),
+    { timeout: patience },
+  );
+});
+
+/** permission is undefined in browsers that do not say. */
+export const permission = async () => navigator.permissions?.query({ name: 'geolocation' }).catch(() => undefined);
+
+/**
+ * tell sends a cell once. It never uses the outbox: a request id would leave a hash on the server from which
+ * the cell can be guessed, and a late request would say where the person was.
+ */
+export async function tell(cell: string, send: () => Promise<unknown>) {
+  const { turn } = fixes;
+  remember({ said: '' });
+  try {
+    await send();
+    if (turn === fixes.turn && places.get()) remember({ said: cell });
+  } finally {
+    nearby.refresh(); // No event says that a move waits.
+  }
+}
+
+/** hide does use the outbox: who is offline is hidden as soon as the server can be reached. */
+export function hide() {
+  fixes.turn++;
+  trouble.value = undefined;
+  nearby.does('Nearby.Hide', {}).catch(() => {}); // The page shows the server's sentence.
+}

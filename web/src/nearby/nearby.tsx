@@ -1,0 +1,106 @@
+// People nearby: on the left whether the person is shown and who else is, on the right their own area.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { open } from '../api/link.ts';
+import type { NearbyStateResponse } from '../api/types.gen.ts';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { openMenu } from '../look/menu.tsx';
+import { toSettings } from '../route.ts';
+import { ahead, language, lasting, t } from '../text/all.ts';
+import { List } from './list.tsx';
+import { hide, trouble } from './locate.ts';
+import { AreaMap } from './map.tsx';
+import './nearby.css';
+import { hiding, nearby } from './own.ts';
+import { busy, show, showAgain, showFor } from './show.tsx';
+import { say } from './words.ts';
+
+/** For so many minutes one can show oneself, as far as the server allows it. */
+const times = [30, 60, 180, 480, 1440];
+const usualTime = 180;
+
+const minute = 60_000;
+
+export function Nearby() {
+  const now = useNow();
+  const state = nearby.value;
+  // With a connection only the server says when the time is over, for this device's clock may be wrong.
+  const area = open.value || (state?.until ?? 0) > now ? state?.area : undefined;
+  useEffect(() => () => { trouble.value = undefined; }, []);
+  return (
+    <div class={`near${area ? ' shown' : ''}`}>
+      <section class="side" aria-label={t.nearby}>
+        <header class="bar"><h1 class="grow">{t.nearby}</h1><a class="icon" href={toSettings('privacy')} aria-label={say.whoSees} title={say.whoSees}><Icon name="settings" /></a></header>
+        {state && <div class="scroll">
+          <Sharing state={state} shown={Boolean(area)} now={now} />
+          <p class="note small wrong" role="alert">{troubleInWords()}</p>
+          {area ? <List /> : <Facts />}
+        </div>}
+      </section>
+      <AreaMap area={area} />
+    </div>
+  );
+}
+
+/** useNow returns the time, and draws the screen again as it passes. */
+function useNow() {
+  const ticks = useSignal(0);
+  useEffect(() => {
+    const timer = setInterval(() => { ticks.value++; }, minute / 4);
+    return () => clearInterval(timer);
+  }, []);
+  void ticks.value;
+  return Date.now();
+}
+
+/** Sharing has the same first button whether they are shown or not, so that it keeps the focus. */
+function Sharing({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
+  const { most_minutes: most = usualTime, until = 0, next_at, here } = state;
+  const usual = Math.min(usualTime, most);
+  const waits = Boolean(busy.value) || hiding.value;
+  const choose = (e: Event, name: (time: string) => string, act: (minutes: number) => void) => openMenu(e, say.howLong,
+    [...times.filter((m) => m < most), most].map((m) => ({ icon: 'clock', name: name(lasting(m * 60)), act: () => act(m) })));
+  const title = shown ? say.shown : hiding.value ? say.hiding : say.hidden;
+  const hint = shown ? say.left(timeLeft(until - now)) : hiding.value ? say.hidingSays : say.hiddenSays;
+  return (
+    <div class={`sharing${shown ? '' : ' off'}`}>
+      <p><b role="status">{title}</b><br /><span class="small">{hint}</span></p>
+      <button class={`button ${shown ? 'little' : 'main'}`} aria-disabled={!shown && waits} onClick={shown ? hide : () => void show(usual)}>
+        {shown ? say.hide : busy.value === 'fix' ? say.locating : say.showFor(lasting(usual * 60))}
+      </button>
+      {shown
+        ? <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, say.fromNow, showFor)}>{say.until(ahead(until))}<Icon name="down" small /></button>
+        : <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, say.showFor, show)}>{say.otherTime}<Icon name="down" small /></button>}
+      {shown && <p class="small">
+        {!here ? say.elsewhere : next_at ? say.moved(ahead(next_at)) : say.neverOnMap}
+        <button class="until" aria-disabled={waits} onClick={() => void showAgain()}><Icon name="retry" small />{busy.value === 'fix' ? say.locating : here ? say.updateArea : say.useThisDevice}</button>
+      </p>}
+    </div>
+  );
+}
+
+function timeLeft(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / minute));
+  const part = (n: number, unit: string) => n > 0 && n.toLocaleString(language.value, { style: 'unit', unit });
+  return [part(Math.floor(minutes / 60), 'hour'), part(minutes % 60, 'minute')].filter(Boolean).join(language.value === 'zh' ? '' : ' ');
+}
+
+function troubleInWords(): string {
+  const no = trouble.value;
+  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
+  if (!no || no === 'dropped' || (no === 'offline' && open.value) || (no === 'withdrawn' && nearby.value?.area)) return ''; // It is over.
+  return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
+}
+
+const icons: IconName[] = ['nearby', 'eye', 'lock', 'clock'];
+
+/** Facts is what others can learn. */
+const Facts = () => (
+  <>
+    <h2 class="head">{say.ifShown}</h2>
+    <ul class="facts">
+      {say.facts.map(([what, more], i) => <li key={what}><Icon name={icons[i]!} /><p><b>{what}</b><span class="small soft">{more}</span></p></li>)}
+    </ul>
+  </>
+);

@@ -1,0 +1,62 @@
+// The person shows themselves: first their consent, then the browser's permission, then the server.
+// All of it happens only when they press something.
+
+import { signal } from '@preact/signals';
+import { call, open, type Refused } from '../api/link.ts';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { t } from '../text/all.ts';
+import { complain, locate, tell, trouble } from './locate.ts';
+import { hiding, nearby, purpose } from './own.ts';
+import { say } from './words.ts';
+
+/** version is that of the consent for which the words below were written. */
+const version = 1;
+
+/** busy says what a press is waiting for. */
+export const busy = signal<'server' | 'fix' | undefined>(undefined);
+
+async function attempt(work: () => Promise<unknown>) {
+  if (busy.value || hiding.value) return; // A Hide that waits would undo it.
+  trouble.value = undefined;
+  if (!open.value) return complain('offline');
+  busy.value = 'server';
+  await work().catch(complain);
+  busy.value = undefined;
+}
+
+export const show = (minutes: number) => attempt(async () => {
+  const { consents } = await call('Consents.List', {});
+  if (consents?.some((c) => c.purpose === purpose && c.given)) await showHere(() => minutes);
+  else openSheet(() => <Consent minutes={minutes} />);
+});
+
+/** showAgain says at once where they are, and from this device on. It ends when it would have ended. */
+export const showAgain = () => attempt(() => showHere(() => {
+  const { until = 0, most_minutes = 0 } = nearby.value ?? {};
+  return Math.min(Math.max(1, Math.round((until - Date.now()) / 60_000)), most_minutes);
+}, () => Boolean(nearby.value?.area)));
+
+/** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
+export const showFor = (minutes: number) => attempt(() => call('Nearby.Show', { minutes }).catch((no: Refused) => { if (no.code !== 'invalid') throw no; }));
+
+async function showHere(minutes: () => number, wanted = () => true) {
+  busy.value = 'fix';
+  const cell = await locate(wanted);
+  await tell(cell, () => call('Nearby.Show', { cell, minutes: minutes() }));
+}
+
+function Consent({ minutes }: { minutes: number }) {
+  const agree = () => {
+    closeSheet();
+    void attempt(async () => {
+      await call('Consents.Give', { purpose, version });
+      await showHere(() => minutes);
+    });
+  };
+  return (
+    <Sheet title={say.consentAsk}>
+      <div class="pad scroll" tabIndex={0}>{say.consentSays.map((text, i) => <p key={text} class={i ? 'soft' : ''}>{text}</p>)}</div>
+      <footer class="ends"><button class="button" autofocus onClick={closeSheet}>{t.cancel}</button><button class="button main" onClick={agree}>{say.agree}</button></footer>
+    </Sheet>
+  );
+}
