@@ -7,8 +7,8 @@ import { story } from './story.mjs';
 const KB = 1000;
 
 for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', zh: 'Chinese' })) {
-  story(`the first visit loads at most 90 KB until chats are readable, every other screen 25 KB more: in ${language}`, async (world) => {
-    const ann = await world.person('Ann', { serviceWorkers: 'block', locale });
+  story(`the first visit loads at most 90 KB until chats are readable, every other screen 25 KB more, and nearby with its map 90 KB: in ${language}`, async (world) => {
+    const ann = await world.person('Ann', { serviceWorkers: 'block', locale, permissions: ['geolocation'], geolocation: { latitude: 59.33, longitude: 18.07 } });
     const bob = await world.reader('Bob');
     const talk = await world.direct(ann, bob);
     await bob.says(talk, 'hello');
@@ -28,13 +28,25 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     assert.ok(size <= 90 * KB, `the first load has ${size} bytes: ${[...loaded]}`);
     assert.deepEqual(await ann.page.evaluate(() => globalThis.moved), [], 'something on the screen moved while it loaded');
 
-    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 'settings', 'settings/profile', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
+    const first = new Set(loaded);
+    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 'nearby', 'settings', 'settings/profile', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
       await open(ann.page, place);
       const more = [...await files(ann.page)].filter((file) => !loaded.has(file));
       const size = await sizeOf(more);
       assert.ok(size <= 25 * KB, `${place} loads ${size} bytes: ${more}`);
       for (const file of more) loaded.add(file);
     }
+
+    // The grid is loaded only for somebody who is shown. They may open that screen before any other.
+    await ann.call('Consents.Give', { purpose: 'nearby', version: 1 });
+    await open(ann.page, 'nearby');
+    await ann.page.reload();
+    await ann.page.getByRole('main').getByRole('button').first().click();
+    await ann.page.getByRole('img', { name: /\d/ }).waitFor(); // The map says how wide the area is.
+    await open(ann.page, 'nearby');
+    const more = [...await files(ann.page)].filter((file) => !first.has(file) && !file.includes('#'));
+    const shown = await sizeOf(more);
+    assert.ok(shown > 60 * KB && shown <= 90 * KB, `nearby loads ${shown} bytes: ${more}`);
   });
 }
 

@@ -168,6 +168,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await ann.getByText('This code is from kid.').waitFor();
     const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
     await contacts.check();
+    assert.equal(await ann.getByRole('dialog').getByRole('switch').count(), 1, 'people nearby are nothing that a guardian can allow');
     await ann.getByRole('button', { name: 'Allow', exact: true }).click();
     await ann.getByRole('button', { name: 'Take back' }).waitFor();
     const allowed = async () => (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
@@ -176,6 +177,11 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await until([], allowed);
     await kid.getByRole('button', { name: 'They have allowed it' }).click();
     await begun(kid);
+    for (const [place, there] of [['nearby', 'No chats yet'], ['settings/privacy', 'Phone number'], ['settings/terms', 'Your phone’s contacts']]) {
+      await kid.evaluate((to) => { location.hash = `#/${to}`; }, place);
+      await kid.getByText(there).first().waitFor();
+      assert.equal(await kid.getByText(/^Nearby|^Your area/).count(), 0, `${place} offers people nearby to a child`);
+    }
 
     await ann.keyboard.press('Escape');
     await ann.evaluate(() => { location.hash = '#/settings/terms'; });

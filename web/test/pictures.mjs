@@ -4,6 +4,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { latLngToCell } from 'h3-js';
 import { film, picture, sound, upload } from './samples.mjs';
 import { shared, until, World } from './world.mjs';
 
@@ -23,12 +24,17 @@ const views = {
 /** people have what is hard to draw: long names, no picture, other scripts. */
 const people = [['Priya', '/art/priya.svg'], ['Tomás', '/art/tomas.svg'], ['Елена'], ['王伟', '/art/wang.svg'], ['Maximiliana'], ['Sam', '/art/sam.svg']];
 
+/** Ann is here, and the others further and further to the north. */
+const geolocation = { latitude: 48.861, longitude: 2.336, accuracy: 20 };
+
 /** town fills somebody's chats, and returns the addresses of what is in them. */
 async function town(world, ann) {
   const all = [];
   for (const [i, [name, avatar]] of people.entries()) {
     const person = await world.reader(`friend${i}`);
     await person.call('Profiles.Change', { request_id: 'face', first_name: name, last_name: name === 'Maximiliana' ? 'Featherstonehaugh-Cholmondeley' : '', bio: 'Paddles on Sundays', ...(avatar && { avatar }) });
+    await person.call('Consents.Give', { purpose: 'nearby', version: 1 });
+    await person.call('Nearby.Show', { cell: latLngToCell(geolocation.latitude + Math.floor(i / 2) * 0.025, geolocation.longitude, 8) });
     all.push(person);
   }
   await ann.call('Profiles.Change', { request_id: 'face', first_name: 'Ann', last_name: 'Lindqvist', bio: 'Boats, bread and birds', avatar: '/art/ann.svg' });
@@ -70,7 +76,7 @@ async function town(world, ann) {
   for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
-  return { ...await withFiles(world, ann, priya, tomas), direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+  return { ...await withFiles(world, ann, priya, tomas), ann, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
 }
 
 /** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
@@ -97,12 +103,15 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
+const screens = ({ ann, direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
   const choose = async (page, files, click) => { await (await Promise.all([page.waitForEvent('filechooser'), click()]))[0].setFiles(files); await page.locator('dialog img').first().waitFor(); };
   const offer = (files) => async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await choose(page, files, () => item(page, 'photo')); };
+  const hidden = async (page) => { await ann.call('Consents.Withdraw', { purpose: 'nearby' }); await page.locator('.sharing.off').waitFor(); };
+  const consent = async (page) => { await hidden(page); await page.locator('.sharing .main').click(); await page.locator('dialog').waitFor(); };
+  const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) .one').first().waitFor(); };
   return {
     chats: ['#/'],
     direct: [`#/c/${direct}`],
@@ -148,6 +157,10 @@ const screens = ({ direct, group, channel, friend, contact, stranger, photos, pa
       for (const i of [0, 1, 2]) await page.locator('dialog label:has([data-item])').nth(i).click();
       await page.locator('dialog .ends .button').first().click();
     }],
+    nearby: ['#/nearby', shown],
+    'nearby-time': ['#/nearby', async (page) => { await shown(page); await page.locator('.until').first().click(); }],
+    'nearby-consent': ['#/nearby', consent],
+    'nearby-hidden': ['#/nearby', hidden],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],
@@ -167,7 +180,7 @@ const screens = ({ direct, group, channel, friend, contact, stranger, photos, pa
 
 /** show opens the client for somebody, or for nobody, and takes a picture of each screen. */
 async function show(view, user, screens) {
-  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone'], ...views[view] });
+  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone', 'geolocation'], geolocation, ...views[view] });
   context.setDefaultTimeout(10_000);
   const page = await context.newPage();
   const server = `http://127.0.0.1:${shared.server.port}`;

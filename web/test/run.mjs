@@ -15,6 +15,7 @@ import './profiles.test.mjs';
 import './people.test.mjs';
 import './modes.test.mjs';
 import './pages.test.mjs';
+import './nearby.test.mjs';
 import './files.test.mjs';
 import './accounts.test.mjs';
 import './console.test.mjs';

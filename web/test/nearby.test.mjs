@@ -1,0 +1,231 @@
+// People nearby: who shows themselves finds others by area, and their position stays in their browser.
+
+import assert from 'node:assert/strict';
+import { latLngToCell } from 'h3-js';
+import { axe, barriers } from './access.test.mjs';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+// All stories have one server, so each has a town of its own.
+const at = (latitude, longitude) => ({ latitude, longitude, accuracy: 20 });
+const paris = { louvre: at(48.861234, 2.336789), beside: at(48.861456, 2.336123), bastille: at(48.853123, 2.369456) };
+const berlin = { home: at(52.520123, 13.404954), work: at(52.507456, 13.376123), park: at(52.514567, 13.350123) };
+const [madrid, rome, vienna, warsaw, lisbon] = [at(40.4168, -3.7038), at(41.9028, 12.4964), at(48.2082, 16.3738), at(52.2297, 21.0122), at(38.7223, -9.1393)];
+const cellOf = ({ latitude, longitude }) => latLngToCell(latitude, longitude, 8);
+
+/** passing runs in a page, and lets minutes pass there. Playwright's clock would also end the connection, which renews everything. */
+function passing() {
+  const { setInterval: begin, clearInterval: end } = globalThis;
+  const { now } = Date;
+  const eachMinute = new Map();
+  Date.now = () => now() + Number(sessionStorage.ahead ?? 0);
+  globalThis.setInterval = (act, ms) => {
+    const id = begin(act, ms);
+    if (ms === 60_000) eachMinute.set(id, act);
+    return id;
+  };
+  globalThis.clearInterval = (id) => { eachMinute.delete(id); end(id); };
+  globalThis.pass = async (minutes) => {
+    sessionStorage.ahead = Number(sessionStorage.ahead ?? 0) + minutes * 60_000;
+    await Promise.all([...eachMinute.values()].map((act) => act()));
+  };
+}
+
+/** visitor has the screen open, and is hidden. Everything that their page sends is written down. */
+async function visitor(world, name, geolocation, settings) {
+  const p = await world.person(name, { geolocation, permissions: ['geolocation'], reducedMotion: 'reduce', serviceWorkers: 'block', ...settings });
+  const sent = [];
+  p.context.on('request', (r) => sent.push(`${r.url()} ${JSON.stringify(r.headers())} ${r.postData()}`));
+  p.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(...String(payload).split('\n'))));
+  await p.context.addInitScript(passing);
+  await p.page.reload();
+  await p.page.locator('[href="#/nearby"]').click();
+  return Object.assign(p, {
+    sent,
+    asked: (method) => sent.filter((s) => s.includes(`"${method}"`)).map((s) => JSON.parse(s).rpc.data),
+    presses: (name) => p.page.getByRole('button', { name }).click(),
+    finds: (text) => p.page.getByText(text).first().waitFor(),
+    passes: (minutes) => p.page.evaluate((m) => globalThis.pass(m), minutes),
+    within: (km) => p.page.getByRole('list', { name: `Within ${km} km` }).getByRole('button'),
+    remembered: () => p.page.evaluate(() => Object.entries(localStorage).find(([key]) => key.endsWith('/places'))?.[1]),
+    async showsUp() {
+      await p.presses('Show me for 3 hours');
+      await p.presses('Agree and show me');
+      await p.page.getByRole('button', { name: 'Hide' }).waitFor();
+    },
+  });
+}
+
+const agrees = (person) => person.call('Consents.Give', { purpose: 'nearby', version: 1 });
+
+/** stands shows somebody by a device that has no browser. */
+async function stands(person, place) {
+  await agrees(person);
+  await person.call('Nearby.Show', { cell: cellOf(place) });
+  return person;
+}
+
+const isShown = async (person) => Boolean((await person.call('Nearby.State')).area);
+
+/** lists waits until a list has these names. A district hears of somebody a moment after they are shown. */
+const lists = (p, km, names) => until(names, async () => {
+  await p.passes(0);
+  return (await p.within(km).allInnerTexts()).map((text) => text.split('\n').at(-1)).sort();
+});
+
+story('nearby: three people find each other by area, one withdraws the consent and is gone, and no position leaves a page', async (world) => {
+  const all = [await visitor(world, 'Ann', paris.louvre), await visitor(world, 'Bob', paris.beside), await visitor(world, 'Cat', paris.bastille)];
+  const [ann, bob, cat] = all;
+  await ann.presses('Show me for 3 hours');
+  await ann.presses('Cancel');
+  assert.equal(await ann.remembered(), undefined, 'the browser was asked before the consent');
+  for (const p of all) await p.showsUp();
+  await lists(ann, 2, ['Bob']);
+  await lists(ann, 5, ['Cat']);
+  await lists(cat, 5, ['Ann', 'Bob']);
+  await lists(bob, 2, ['Ann']);
+  await ann.page.getByRole('img', { name: 'Map of your area, which is about 1 km wide' }).waitFor();
+  await ann.within(2).click();
+  await ann.page.getByRole('dialog').getByRole('heading', { name: 'Bob' }).waitFor();
+  await ann.presses('Close');
+
+  assert.match(await bob.remembered(), /48\.861456/);
+  await bob.page.goto(`${bob.link.url}/#/settings/terms`);
+  await bob.page.getByRole('switch', { name: 'Your area, for people nearby' }).uncheck();
+  await lists(ann, 2, []);
+  assert.equal(await bob.remembered(), undefined);
+
+  await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while they look at the list.
+  await cat.finds('You are hidden');
+  assert.equal(await cat.within(5).count(), 0);
+  assert.equal(await cat.remembered(), undefined);
+
+  assert.deepEqual(all.flatMap((p) => p.asked('Nearby.Move')), []);
+  assert.deepEqual(ann.asked('Nearby.Show'), [{ cell: cellOf(paris.louvre), minutes: 180 }]);
+  assert.deepEqual(all.flatMap((p) => p.sent).filter((s) => /48[.,]8[56]|\b2[.,]3[36]|latitude|"lat"/.test(s)), []);
+});
+
+story('nearby: a move is told once, from any screen and after a reload, until the browser takes its permission back', async (world) => {
+  const ann = await visitor(world, 'Ann', berlin.home);
+  await ann.showsUp();
+  await ann.page.getByRole('link', { name: 'Chats' }).click();
+  const lastFix = async () => JSON.parse(await ann.remembered());
+  const goes = async (to) => {
+    const before = (await lastFix()).at;
+    await ann.context.setGeolocation(to);
+    await ann.passes(15);
+    await until([true, cellOf(to)], async () => { const { at, said } = await lastFix(); return [at > before, said]; });
+  };
+  await goes(berlin.home);
+  await goes(berlin.work);
+  await ann.page.reload();
+  await ann.page.getByRole('link', { name: 'you are shown' }).waitFor();
+  await goes(berlin.park);
+  await goes(berlin.park);
+  assert.deepEqual(ann.asked('Nearby.Move'), [{ cell: cellOf(berlin.work) }, { cell: cellOf(berlin.park) }]);
+  assert.equal(ann.asked('Nearby.Show').length, 1);
+
+  await ann.context.clearPermissions();
+  await ann.finds('You are hidden now, because your browser');
+  await until(false, () => isShown(ann));
+});
+
+story('nearby: one chooses the time, takes over from another device, and is hidden when the connection is back', async (world) => {
+  const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
+  await stands(ann, madrid);
+  await ann.finds('Another of your devices says where you are.');
+  await ann.presses('Until');
+  await ann.page.getByRole('menuitem', { name: '30 minutes from now' }).click();
+  await ann.finds(/^(30|29) min left/);
+  assert.deepEqual(ann.asked('Nearby.Show'), [{ minutes: 30 }]);
+  assert.equal(await ann.remembered(), undefined, 'the browser was asked although another device says where they are');
+  await ann.presses('Use this device instead');
+  await ann.finds('never on a map');
+  await ann.finds(/^(30|29|28) min left/);
+
+  await ann.goesOffline();
+  await ann.presses('Hide');
+  await ann.finds('Others can see you until the server is reached.');
+  ann.link.mend();
+  await ann.finds('You are hidden');
+  assert.equal(await isShown(ann), false);
+
+  await ann.goesOffline();
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('Try again when you have a connection.');
+  ann.link.mend();
+  await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
+  await ann.presses('Shorter or longer');
+  await ann.page.getByRole('menuitem', { name: 'Show me for 1 hour' }).click();
+  await ann.finds('never on a map');
+  assert.deepEqual(ann.asked('Nearby.Show').slice(2), [{ cell: cellOf(madrid), minutes: 60 }]);
+
+  await ann.page.getByRole('link', { name: 'Settings' }).click();
+  await ann.presses('Sign out');
+  await Promise.all([ann.page.waitForEvent('load'), ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click()]);
+  assert.equal(await ann.remembered(), undefined);
+  await until(false, () => isShown(ann));
+});
+
+story('nearby: without permission, without a fix and after a refusal the page says why', async (world) => {
+  const ann = await visitor(world, 'Ann', rome);
+  await agrees(ann);
+  await ann.context.clearPermissions();
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('This page may not know where you are.');
+  await ann.context.grantPermissions(['geolocation']);
+  await ann.context.setGeolocation(null);
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('Your browser cannot find out where you are.');
+  await ann.context.setGeolocation(rome);
+  for (let i = 0; i < 24; i++) await ann.call('Nearby.Show', { cell: cellOf(rome) });
+  await ann.finds('Another of your devices');
+  await ann.presses('Use this device instead');
+  await ann.finds('at most 24 times a day');
+
+  assert.ok(await ann.remembered());
+  await ann.page.goto('about:blank');
+  await ann.call('Consents.Withdraw', { purpose: 'nearby' }); // While the page is closed.
+  await ann.page.goto(ann.link.url);
+  await until(undefined, ann.remembered);
+});
+
+story('nearby: a long list comes in pages, and the rule in the privacy settings empties it', async (world) => {
+  const ann = await visitor(world, 'Ann', vienna);
+  await Promise.all(Array.from({ length: 55 }, (_, i) => stands(world.passerBy(i), vienna)));
+  await ann.showsUp();
+  await until(1, async () => { await ann.passes(0); return ann.page.getByRole('button', { name: 'Show more people' }).count(); });
+  assert.equal(await ann.within(2).count(), 50);
+  await ann.presses('Show more people');
+  await until(55, async () => { await ann.passes(0); return ann.within(2).count(); });
+  await ann.page.getByRole('link', { name: 'Who can see you nearby' }).click();
+  await ann.presses('Your area, in Nearby');
+  await ann.page.getByRole('radio', { name: /^Nobody/ }).check();
+  await ann.presses('Done');
+  await ann.page.getByRole('link', { name: /^Nearby/ }).click();
+  await ann.finds('Nobody is shown nearby');
+});
+
+for (const [view, [town, settings]] of Object.entries({
+  'light, wide, in English': [warsaw, { colorScheme: 'light' }],
+  'dark, on a phone, in Russian': [lisbon, { colorScheme: 'dark', locale: 'ru', viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true }],
+})) {
+  story(`nearby has no barrier, hidden or shown: ${view}`, async (world) => {
+    const ann = await visitor(world, 'Ann', town, settings);
+    await stands(await world.reader('Bob'), town);
+    const { page } = ann;
+    await ann.context.addInitScript({ path: axe });
+    await page.reload();
+    const show = page.getByRole('main').getByRole('button').first(); // By their place, for the words differ.
+    await show.waitFor();
+    const hidden = await page.evaluate(barriers);
+    await show.click();
+    await page.getByRole('dialog').waitFor();
+    const consent = await page.evaluate(barriers);
+    await page.getByRole('dialog').getByRole('button').last().click();
+    await until(1, async () => { await ann.passes(0); return page.getByRole('button', { name: 'Bob' }).count(); });
+    await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
+    assert.deepEqual({ hidden, consent, shown: await page.evaluate(barriers) }, { hidden: [], consent: [], shown: [] });
+    assert.ok((await page.getByRole('main').boundingBox()).width > 0.9 * page.viewportSize().width, 'the screen does not fill the window');
+  });
+}
