@@ -128,7 +128,7 @@ func TestThePartsOfAnAreaLieWithinItsRadius(t *testing.T) {
 func TestAPhoneSaysWhatTheVectorsSay(t *testing.T) {
 	var s Stays
 	for i, want := range vectors(t, "stays.tsv") {
-		var f Fix
+		f := Fix{At: time.Unix(int64(i)*900, 0)}
 		scan(t, want[:3], &f.Lat, &f.Lng, &f.Accuracy)
 		if got := s.Say(f).String(); got != want[4] {
 			t.Errorf("for fix %d it says %s, want %s", i+1, got, want[4])
@@ -146,9 +146,11 @@ func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
 		now = now.Add(24 * time.Hour)
 		elsewhere := Fix{Point{home.Lat + .01 + r.Float64(), home.Lng + r.Float64()}, 20, now}
 		s.Say(elsewhere)
+		elsewhere.At = now.Add(leastStay)
 		s.Say(elsewhere)
 		s.Say(Fix{Point{home.Lat - .01 - r.Float64(), home.Lng}, 20, now})
 		for range 8 {
+			now = now.Add(15 * time.Minute)
 			p := Point{home.Lat + r.NormFloat64()*.00012, home.Lng + r.NormFloat64()*.00016}
 			fixed[At(p, Finest)], said[s.Say(Fix{p, 20, now})] = true, true
 		}
@@ -158,15 +160,25 @@ func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
 	}
 }
 
+func TestAWalkWithManyFixesIsNoPlace(t *testing.T) {
+	var s Stays
+	for second := range 3600 {
+		f := Fix{moved(louvre, 1.3*float64(second), 0), 10, time.Unix(int64(second), 0)}
+		if said := s.Say(f); Metres(said.Centre(), f.Point) > radiusKm[Finest]*1000+samePlace || len(s.known) > 0 {
+			t.Fatalf("after %d s it says a cell that is %.0f m away, and remembers %d places", second, Metres(said.Centre(), f.Point), len(s.known))
+		}
+	}
+}
+
 func TestAPhoneRemembersFewPlacesAndNotForEver(t *testing.T) {
 	var s Stays
 	for i := range 2 * (maxStays + 50) {
-		s.Say(Fix{Point: Point{float64(i/2) / 10, 0}})
+		s.Say(Fix{Point: Point{float64(i/2) / 10, 0}, At: time.Time{}.Add(time.Duration(i) * leastStay)})
 	}
 	if len(s.known) != maxStays {
 		t.Errorf("it remembers %d places, want %d", len(s.known), maxStays)
 	}
-	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(stayLife + time.Hour)}); len(s.known) != 0 {
+	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(2 * stayLife)}); len(s.known) != 0 {
 		t.Errorf("it still remembers %d", len(s.known))
 	}
 }

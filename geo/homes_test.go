@@ -53,9 +53,10 @@ func nights(r *rand.Rand, home Point, remembers bool) map[Area]int {
 	var phone Stays
 	said, now := map[Area]int{}, time.Unix(0, 0)
 	for range 60 {
-		now = now.Add(24 * time.Hour)
+		now = now.Add(16 * time.Hour)
 		phone.Say(Fix{wobbled(r, home, 3000), 20, now}) // On the way.
 		for range 8 {
+			now = now.Add(time.Hour)
 			fix := wobbled(r, home, usualError)
 			if r.IntN(10) == 0 {
 				fix = wobbled(r, home, rareError)

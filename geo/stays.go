@@ -9,6 +9,8 @@ const (
 	// samePlace is the distance in metres within which two fixes are of one place. With 100, the rare fixes that are
 	// far off betray a third of all homes: see TestNoHomeIsFoundAfterSixtyNights.
 	samePlace = 250
+	// leastStay is how long a phone has to be at a place to remember it. So a walk does not push out the home.
+	leastStay = 5 * time.Minute
 	// maxStays bounds the places that a phone remembers. Those that it has not seen for longest go first.
 	maxStays = 200
 	// stayLife is how long it remembers a place without a visit.
@@ -30,7 +32,7 @@ type Fix struct {
 // do the same, and test it with testdata/stays.tsv. The zero value remembers nothing.
 type Stays struct {
 	known []stay // the one that was visited last comes last
-	last  stay
+	last  stay   // the first fix at a place that is not known yet
 }
 
 type stay struct {
@@ -51,14 +53,18 @@ func (s *Stays) Say(f Fix) Area {
 		visited.At, now.cell = f.At, visited.cell.In(res)
 		s.known = append(slices.Delete(s.known, nearest, nearest+1), visited)
 	}
-	if res < Finest {
-		return now.cell // It is not exact enough to remember a place by.
+	switch {
+	case res < Finest: // It is not exact enough to remember a place by.
+	case nearest >= 0:
+		s.last = stay{}
+	case s.last.cell == 0 || Metres(s.last.Point, f.Point) > samePlace:
+		s.last = now
+	default:
+		if now.cell = s.last.cell; f.At.Sub(s.last.At) >= leastStay {
+			s.last.At = f.At
+			s.known, s.last = append(s.known[max(0, len(s.known)+1-maxStays):], s.last), stay{}
+		}
 	}
-	if nearest < 0 && s.last.cell != 0 && Metres(s.last.Point, f.Point) <= samePlace {
-		now.cell = s.last.cell
-		s.known = append(s.known[max(0, len(s.known)+1-maxStays):], now)
-	}
-	s.last = now
 	return now.cell
 }
 
