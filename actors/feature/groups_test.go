@@ -261,3 +261,17 @@ func TestAnOwnerHandsOverAGroupThatHasNoRoomForAnAdmin(t *testing.T) {
 		t.Errorf("the admins are %v, want only the new owner", staff)
 	}
 }
+
+func TestAnAdminInheritsAlthoughTheyHaveBlockedAFounderWhoHasLeft(t *testing.T) {
+	s := newServer(t)
+	ann, dan, olga := s.signUp("ann"), s.signUp("dan"), s.signUp("olga")
+	s.openDirect(ann, dan)
+	s.openDirect(olga, dan)
+	id := s.club(dan, "ann", "olga")
+	s.send(ann, id, "hello")
+	do[*pb.SetRoleResponse](s, dan, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
+	do[*pb.SetRoleResponse](s, dan, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "olga", Role: pb.Role_OWNER})
+	do[*pb.LeaveResponse](s, dan, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+	s.block(ann, dan)
+	do[*pb.LeaveResponse](s, olga, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+}

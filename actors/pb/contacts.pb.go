@@ -1430,6 +1430,7 @@ type ImportedContact struct {
 	FirstName     string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string                 `protobuf:"bytes,2,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has the number; empty: nobody was found.
+	Spent         bool                   `protobuf:"varint,4,opt,name=spent,proto3" json:"spent,omitempty"`                // Whoever was found has deleted their account, so nobody is looked for.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1483,6 +1484,13 @@ func (x *ImportedContact) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *ImportedContact) GetSpent() bool {
+	if x != nil {
+		return x.Spent
+	}
+	return false
 }
 
 var File_actors_feature_contacts_contacts_proto protoreflect.FileDescriptor
@@ -1570,12 +1578,13 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\fNumberHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt\x12\x12\n" +
-	"\x04from\x18\x03 \x01(\x03R\x04from:O\x9a\xb5\x18K\b\xb2\x01\x1a\"to find them by their phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\xd4\x01\n" +
+	"\x04from\x18\x03 \x01(\x03R\x04from:O\x9a\xb5\x18K\b\xb2\x01\x1a\"to find them by their phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\xea\x01\n" +
 	"\x0fImportedContact\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\b\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\b\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +

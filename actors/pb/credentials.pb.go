@@ -1055,8 +1055,8 @@ type RecognizeDeviceRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	DeviceId  string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
 	// It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-	// credentials that they have added are removed, except a second password, the last way to sign in, and those of a
-	// device that was recognized before, or let in by a link.
+	// credentials that they have added are removed, except a second password, the last way to sign in, the anchor, and
+	// those of a device that was recognized before, or let in by a link.
 	Stranger      bool `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

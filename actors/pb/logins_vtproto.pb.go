@@ -384,6 +384,7 @@ func (m *LookAtLoginResponse) CloneVT() *LookAtLoginResponse {
 	r.Erased = m.Erased
 	r.Former = m.Former.CloneVT()
 	r.KeptOut = m.KeptOut
+	r.NewLock = m.NewLock
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -2060,6 +2061,16 @@ func (m *LookAtLoginResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.NewLock {
+		i--
+		if m.NewLock {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
 	}
 	if m.KeptOut {
 		i--
@@ -4382,6 +4393,9 @@ func (m *LookAtLoginResponse) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.KeptOut {
+		n += 2
+	}
+	if m.NewLock {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -7192,6 +7206,26 @@ func (m *LookAtLoginResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.KeptOut = bool(v != 0)
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field NewLock", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.NewLock = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -730,11 +730,13 @@ func (x *ScheduledResponse) GetMore() bool {
 }
 
 type ScheduledItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Content       *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	Reply         *Reply                 `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
-	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Content *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Reply   *Reply                 `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
+	At      int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	// The caller has taken their account back since, so it is not sent unless they change it.
+	Stopped       bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -795,6 +797,13 @@ func (x *ScheduledItem) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *ScheduledItem) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
 }
 
 type SendScheduledRequest struct {
@@ -1191,12 +1200,13 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\"[\n" +
 	"\x11ScheduledResponse\x122\n" +
 	"\bmessages\x18\x01 \x03(\v2\x16.kith.v1.ScheduledItemR\bmessages\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x81\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x9b\x01\n" +
 	"\rScheduledItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x03 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\">\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
+	"\astopped\x18\x05 \x01(\bR\astopped\">\n" +
 	"\x14SendScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x17\n" +

@@ -37,5 +37,10 @@ func (d *driver) guard() {
 	plan("eli", "watch", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 	plan("fay", "tablet", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(40)})
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
+	if d.one(3) { // An adult poses as a minor to eli, and is found out.
+		plan("max", "phone", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
+		plan("eli", "watch", "Contacts.Save", &pb.SaveContactRequest{UserId: "max", FirstName: "Max"})
+		d.planned = append(d.planned, nil, d.own(entity.KeyCaller(tenant, "shop", ""), &pb.CorrectAgeRequest{UserId: "max", BirthDate: born(45)}))
+	}
 	plan("fay", "tablet", "Ages.Report", &pb.ReportAgeRequest{UserId: "eli", Reason: "They are younger"})
 }

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"fmt"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
@@ -43,7 +45,17 @@ func (d *driver) signIn() {
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+d.pick(" then", " now")), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
 		&pb.EnterRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), TakeBack: true, Replaces: d.pick(signers...)},
-		&pb.ObjectToTakeBackRequest{Proved: first},
+	}
+	if d.one(3) { // The address is the anchor of this one, and a device in another network waits to take it back.
+		joe, anchor := d.signer("joe"), func() *pb.Proved { return proved(pb.Credential_MAIL, "+joe") }
+		far := joe
+		far.Device = fmt.Sprint("far", d.w.rng.IntN(100))
+		d.planned = append(d.planned,
+			d.own(joe, &pb.EnterRequest{First: anchor(), Create: true}),
+			d.own(far, &pb.EnterRequest{First: anchor(), TakeBack: true, Network: far.Device}))
+		if d.one(2) {
+			d.planned = append(d.planned, d.own(joe, &pb.ObjectToTakeBackRequest{Proved: anchor()}))
+		}
 	}
 	if who.User != signers[0] { // That one is erased, and the gateway reserves nothing for such a person.
 		more = append(more, &pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})

@@ -156,9 +156,10 @@ func (d *Depot) requireRoom(bytes uint64) error {
 	return nil
 }
 
-// RoomWarning returns an error while the disk has no room even for the smallest upload.
+// RoomWarning returns an error while the disk has no room for a large photo.
 func (d *Depot) RoomWarning() error {
-	if err := d.room(1); err != nil {
+	const photoBytes = 16 << 20
+	if err := d.room(photoBytes); err != nil {
 		return fmt.Errorf("uploads are refused, because of the disk for files: %w", err)
 	}
 	return nil

@@ -139,18 +139,23 @@ func (l *MethodList) fields(message protoreflect.MessageDescriptor) []FieldInfo 
 		}
 		switch f.Kind() {
 		case protoreflect.MessageKind:
-			field.Type = string(f.Message().Name())
+			field.Type = typeName(f.Message())
 			if _, known := l.Types[field.Type]; !known {
 				l.Types[field.Type] = nil // First, so that a recursive type does not recurse forever.
 				l.Types[field.Type] = l.fields(f.Message())
 			}
 		case protoreflect.EnumKind:
-			field.Type = string(f.Enum().Name())
+			field.Type = typeName(f.Enum())
 			l.Enums[field.Type] = enumNames(f.Enum())
 		}
 		fields = append(fields, field)
 	}
 	return fields
+}
+
+// typeName includes the message in which a type is declared: two of them may each have a Rule.
+func typeName(d protoreflect.Descriptor) string {
+	return string(d.FullName()[len(d.ParentFile().Package())+1:])
 }
 
 func enumNames(e protoreflect.EnumDescriptor) []string {

@@ -47,6 +47,12 @@ func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
 	if want := (FieldInfo{Name: "text", Type: "Text", OneOf: "type"}); !slices.Contains(list.Types["Content"], want) {
 		t.Errorf("Content = %+v, want %+v in it", list.Types["Content"], want)
 	}
+	rule := func(method string) string {
+		return named[method].Request[slices.IndexFunc(named[method].Request, func(f FieldInfo) bool { return f.Name == "rule" })].Type
+	}
+	if rule("Friends.SetRules") == rule("Privacy.Except") {
+		t.Errorf("two enums are called %s", rule("Privacy.Except"))
+	}
 	if named["Messages.History"].Kind != "query" {
 		t.Errorf("Messages.History = %+v, want a query", named["Messages.History"])
 	}

@@ -216,8 +216,9 @@ func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
 	ann, laptop := w.app().signIn(annNumber), w.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true})
+	w.pass(8 * day)
 	ticket := laptop.second(laptop.code(annNumber), nil).Ticket
-	for i := range 4 {
+	for i := range 5 {
 		w.stranger(i).code(annMail)
 	}
 	w.stranger(1).code(annNumber + "1")

@@ -120,11 +120,11 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAt
 	if err := v.spend(v.newcomers()); err != nil {
 		return nil, err
 	}
-	device, known, err := v.asker(p.Credential, ticket)
+	device, known, urgent, err := v.asker(p.Credential, ticket)
 	if err != nil {
 		return nil, err
 	}
-	if err = v.spend(shared...); err != nil && known {
+	if err = v.spend(shared...); err != nil && (known || urgent) {
 		shared = []budget{shared[len(shared)-1].reserve()}
 		err = v.spend(shared...)
 	}
@@ -139,18 +139,19 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAt
 }
 
 // asker returns as which device a code is counted, and whether its account knows that one. All who have
-// passed the first step count as one known device of the recovery address.
-func (v *visit) asker(c *pb.Credential, ticket string) (device string, known bool, err error) {
+// passed the first step count as one known device of the recovery address. urgent means that a week is
+// running in which the name may have to take its account back, and a thief has made all its devices unknown.
+func (v *visit) asker(c *pb.Credential, ticket string) (device string, known, urgent bool, err error) {
 	if ticket == "" {
 		at, err := v.lookUp(c)
-		return v.device, at.GetKnown(), err
+		return v.device, at.GetKnown(), len(at.former) > 0 || at.GetNewLock(), err
 	}
 	t, err := v.redeem(ticket, pb.Ticket_SECOND)
 	if err != nil {
-		return "", false, err
+		return "", false, false, err
 	}
 	at, err := v.look(t.UserId)
-	return "of " + t.UserId, pb.FindCredential(at.GetCredentials(), pb.Credential_RECOVERY_MAIL, c.Name) != nil, err
+	return "of " + t.UserId, pb.FindCredential(at.GetCredentials(), pb.Credential_RECOVERY_MAIL, c.Name) != nil, false, err
 }
 
 // code returns the code of a challenge: a keyed hash of its name, its id, its device and its time. A long

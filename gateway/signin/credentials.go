@@ -16,9 +16,12 @@ func (v *visit) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityResp
 }
 
 func (v *visit) stopTakeBack(req *pb.StopTakeBackRequest) (*pb.StopTakeBackResponse, error) {
-	p, err := v.checkFor(v.Caller.User, nil, req.Proof)
+	object, err := &pb.ObjectToTakeBackRequest{}, error(nil)
+	if v.Caller.Key() == "" {
+		object.Proved, err = v.checkFor(v.Caller.User, nil, req.Proof)
+	}
 	if err == nil {
-		_, err = call[*pb.ObjectToTakeBackResponse](v, v.Caller, &pb.ObjectToTakeBackRequest{Proved: p})
+		_, err = call[*pb.ObjectToTakeBackResponse](v, v.Caller, object)
 	}
 	return &pb.StopTakeBackResponse{}, err
 }

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/httpapi"
 )
 
 // decoy passes a name through a new account.
@@ -216,12 +217,26 @@ func TestTheOwnerStopsWhoeverHasGotOneCode(t *testing.T) {
 }
 
 func TestAKeyStopsATakeBack(t *testing.T) {
+	for name, req := range map[string]proto.Message{
+		"by itself":                     &pb.StopTakeBackRequest{},
+		"with an address that is there": &pb.AddCredentialRequest{Verified: annMail},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, ann := settled(t, annMail)
+			w.stranger(1).takesBack(annMail)
+			_, err := w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", ann.tokens.UserId)}, req)
+			must(t, err)
+			w.pass(2 * day)
+			ann.signsInWith("MAIL a…@example.org")
+		})
+	}
+}
+
+func TestAStrangersCredentialsLeaveAlsoWhileATakeBackWaits(t *testing.T) {
 	w, ann := settled(t, annMail)
+	eve := w.app().signIn(annMail).adds(newNumber)
 	w.stranger(1).takesBack(annMail)
-	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", ann.tokens.UserId),
-		&pb.KeepCredentialRequest{Proved: challenge(w.look(ann.tokens.UserId).Credentials[0])}) // It is there already.
-	must(t, err)
-	w.pass(2 * day)
+	ann.disowns(eve)
 	ann.signsInWith("MAIL a…@example.org")
 }
 
@@ -393,16 +408,68 @@ func TestANumberThatHasWaitedIsTheAnchorAtOnce(t *testing.T) {
 func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
 	w, phone := settled(t, annMail)
 	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
-	schedules := func(a *app, text string) {
+	scheduled := func(text string) proto.Message {
 		content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
-		a.do(&pb.ScheduleRequest{ConversationId: group, Content: content, At: w.Now().Add(2 * day).UnixMilli()})
+		return &pb.ScheduleRequest{ConversationId: group, Content: content, At: w.Now().Add(2 * day).UnixMilli()}
 	}
 	ann := w.stranger(1).takesBack(annMail)
-	schedules(phone, "send money")
+	phone.do(scheduled("send money"))
 	w.pass(day)
-	schedules(ann, "I am back")
+	must(t, phone.directly(scheduled("more money"))) // It was past the door.
+	w.pass(time.Minute)
+	ann.do(scheduled("I am back"))
+	if all := ann.do(&pb.ScheduledRequest{ConversationId: group}).(*pb.ScheduledResponse).Messages; !all[0].Stopped || all[2].Stopped {
+		t.Errorf("her list has %v", all)
+	}
 	w.pass(3 * day)
 	if all := fmt.Sprint(ann.do(&pb.HistoryRequest{ConversationId: group})); strings.Contains(all, "money") || !strings.Contains(all, "I am back") {
 		t.Errorf("the group has %s", all)
+	}
+}
+
+func TestCallingTheOwnerAStrangerRemovesNoAnchor(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, changed := w.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
+	ann.finish(signUp(gardener))
+	eve := ann.adds(annMail).app().signIn(annMail)
+	eve.do(allOthers())
+	w.pass(time.Minute)
+	ann.finish(with(gardener))
+	ann.do(&pb.SetPasswordRequest{Password: changed.Answer})
+	eve.disowns(ann)
+	ann.finish(&pb.FinishSignInRequest{Proof: changed, TakeBack: true})
+	eve.isOut()
+}
+
+func TestAThiefsResetTakesNoNumberFromATakeBack(t *testing.T) {
+	w, phone := settled(t, annNumber)
+	eve := phone.confirms(annNumber).adds(eveMail).locks().stranger(2)
+	eve.do(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket})
+	w.pass(6*day + time.Hour)
+	ann := w.stranger(1).takesBack(annNumber)
+	w.pass(day)
+	ann.signsInWith("PHONE +44…23")
+}
+
+func TestAStrangersAddressLeavesAlthoughItWouldFollowTheAnchor(t *testing.T) {
+	w, ann := settled(t, annMail)
+	ann.confirms(annMail).adds(annNumber).pass(8 * day)
+	ann.disowns(w.app().signIn(annNumber).adds(eveMail))
+	ann.signsInWith("PHONE +44…23")
+}
+
+func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
+	for name, steal := range map[string]func(*app){
+		"replaced": func(phone *app) { phone.adds(eveMail).removes(pb.Credential_PHONE) },
+		"locked":   func(phone *app) { phone.locks() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "codes_per_prefix", 1)
+			phone := w.app().signIn(annNumber)
+			steal(phone)
+			w.stranger(2).code(annNumber + "1")
+			w.stranger(3).refused(&pb.SendCodeRequest{To: annNumber + "2"}, entity.Exhausted)
+			w.stranger(1).takesBack(annNumber).inside(phone, true)
+		})
 	}
 }

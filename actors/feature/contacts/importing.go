@@ -144,7 +144,7 @@ func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRespo
 func missing(tx *entity.Tx, after string) (numbers []string, next string) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: after}) {
-		if row.UserId == "" {
+		if row.UserId == "" && !row.Spent {
 			numbers = append(numbers, key.Number)
 		}
 		if rows++; rows == pageRows || len(numbers) == pageNumbers {
@@ -159,7 +159,7 @@ func missing(tx *entity.Tx, after string) (numbers []string, next string) {
 func discover(tx *entity.Tx, number, id string, later bool) bool {
 	key := pb.ImportedContactKey{Number: number}
 	row := imported.Edit(tx, key)
-	if !imported.Has(tx, key) || row.UserId == id || id == tx.Caller().User {
+	if !imported.Has(tx, key) || row.Spent || row.UserId == id || id == tx.Caller().User {
 		return false
 	}
 	row.UserId = id
@@ -175,11 +175,13 @@ func discover(tx *entity.Tx, number, id string, later bool) bool {
 	return true
 }
 
+// miss forgets who had a number, after they were erased. The number finds nobody else: its next account may be
+// that of somebody who was blocked, or of a stranger.
 func miss(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
 		if row.UserId != "" && user.PersonOf(tx, row.UserId).Number == req.User {
-			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName})
+			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
 		}
 		if rows++; rows == pageRows {
 			tx.Continue(&pb.MissContactRequest{User: req.User, After: key.Number})

@@ -56,7 +56,8 @@ func bequeath(tx *entity.Tx, leaving *pb.Member) bool {
 }
 
 // heirOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
-// where strangers would see them. Nobody inherits who has blocked the owner, or whoever has added them.
+// where strangers would see them. Nobody inherits who has blocked the owner, nor, unless they are an admin,
+// who has blocked the person that added them.
 func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	var active, silent []string
 	for user := range heirs(tx) {
@@ -73,7 +74,7 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	}
 	asked := append(active, silent...)
 	asked = asked[:min(len(asked), heirsAsked)]
-	unwilling := blockers(tx, asked, owner.UserId)
+	unwilling := blockers(tx, asked, owner.UserId, true)
 	for _, user := range asked {
 		if !slices.Contains(unwilling, user) {
 			return user

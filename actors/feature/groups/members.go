@@ -121,7 +121,7 @@ func takesPart(v entity.Viewer, user string) bool {
 // has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
 // So has, everywhere, whoever has blocked the person who added them: the caller may be a second account of that person.
 func mayRaise(tx *entity.Tx, them *pb.Member) bool {
-	if tx.Caller().Key() == "" && (showsRoles(tx) && !takesPart(tx, them.UserId) || len(blockers(tx, []string{them.UserId}, "")) > 0) {
+	if tx.Caller().Key() == "" && (showsRoles(tx) && !takesPart(tx, them.UserId) || len(blockers(tx, []string{them.UserId}, "", false)) > 0) {
 		return len(askAll(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0
@@ -143,17 +143,21 @@ func mayShowAdmins(tx *entity.Tx, me *pb.Member) bool {
 			silent = append(silent, m.UserId)
 		}
 	}
-	asked := append(silent, blockers(tx, active, "")...)
+	asked := append(silent, blockers(tx, active, "", false)...)
 	return len(askAll(tx, asked, nil)) == len(asked)
 }
 
 // blockers returns those of some members who have blocked whoever has added them, or another person, who may be "".
-// Whoever does not answer is none: a failure must not dissolve the conversation.
-func blockers(tx *entity.Tx, members []string, other string) (they []string) {
+// With exceptAdmins, only the latter counts for an admin. Whoever does not answer is none: a failure must not dissolve the conversation.
+func blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) (they []string) {
 	var asks []*pb.PersonStandingRequest
 	for _, id := range members {
 		m, _ := conversation.Member(tx, id)
-		for _, towards := range slices.Compact([]string{conversation.Name(tx, m.GetAddedBy()), other}) {
+		adder := conversation.Name(tx, m.GetAddedBy())
+		if exceptAdmins && m.GetRole() == pb.Role_ADMIN {
+			adder = ""
+		}
+		for _, towards := range slices.Compact([]string{adder, other}) {
 			if entity.ValidUserID(towards) {
 				asks = append(asks, &pb.PersonStandingRequest{UserId: id, Towards: towards})
 			}

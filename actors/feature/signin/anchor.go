@@ -55,8 +55,9 @@ func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Way == b.Way && a.Name == b.Name }
 
-// tooNew reports whether a proof is a code in an account in which no name is the anchor yet. It confirms nothing.
-func tooNew(v entity.Viewer, p *pb.Proved) bool {
+// tooWeak reports whether a proof is a code in an account whose anchor is no name. It confirms nothing, also if it is for
+// the recovery address: the anchor would have no way back.
+func tooWeak(v entity.Viewer, p *pb.Proved) bool {
 	return p.Credential.Way.Leads() && !anchor(v).GetWay().Leads()
 }
 

@@ -32,7 +32,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
-		Former: wayBack(v), KeptOut: barFor(v) != nil,
+		Former: wayBack(v), NewLock: newLock(v), KeptOut: barFor(v) != nil,
 	}, nil
 }
 
@@ -129,6 +129,9 @@ func second(tx *entity.Tx, p *pb.Proved) error {
 	case p == nil:
 		return nil
 	case p.Credential.Way == pb.Credential_MAIL && p.Credential.Name == user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetName():
+		if err := requireNoTakeBack(tx); err != nil {
+			return err
+		}
 		drop(tx, user.Credential(tx, pb.Credential_SECOND_PASSWORD))
 	case (p.Credential.Way == pb.Credential_SECOND_PASSWORD || p.Credential.Way == pb.Credential_PASSKEY) && owns(tx, p):
 		stopReset(tx)

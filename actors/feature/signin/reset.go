@@ -15,6 +15,8 @@ func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, err
 	switch {
 	case !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}):
 		return nil, errSpent()
+	case takeBacks.Has(tx):
+		return nil, requireNoTakeBack(tx)
 	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:
 		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
 	}
@@ -26,11 +28,14 @@ func setReset(tx *entity.Tx, req *pb.SetResetRequest) (*pb.SetResetResponse, err
 	if err := requireTrusted(tx); err != nil {
 		return nil, err
 	}
-	if req.Wanted {
-		beginReset(tx, false)
-	} else {
+	if !req.Wanted {
 		stopReset(tx)
+		return &pb.SetResetResponse{}, nil
 	}
+	if err := requireNoTakeBack(tx); err != nil {
+		return nil, err
+	}
+	beginReset(tx, false)
 	return &pb.SetResetResponse{}, nil
 }
 

@@ -32,18 +32,24 @@ func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 	for _, c := range slices.Backward(listed(tx)) {
 		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
 		if orphan && c.AddedAt > mine.GetAddedAt() && dispensable(tx, c) {
-			keepWayBack(tx, c)
 			drop(tx, c)
 		}
 	}
 }
 
 // dispensable reports whether a credential may be removed without a confirmation. Whoever has found an old
-// phone can call the owner a stranger, and must not be left with less to prove.
+// phone can call the owner a stranger, and must neither be left with less to prove, nor change the anchor.
 func dispensable(tx *entity.Tx, c *pb.Credential) bool {
-	named := user.Profiles.Edit(tx).Username != ""
-	return c.Way != pb.Credential_SECOND_PASSWORD && !takeBacks.Has(tx) && (wayBack(tx) == nil || !same(oldestName(tx), c)) &&
-		slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
+	named, with := user.Profiles.Edit(tx).Username != "", anchor(tx)
+	switch {
+	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c):
+		return false
+	case !with.GetWay().Leads() && !c.Way.Leads(): // Without it a new name might be the anchor.
+		if name := oldestName(tx); name != nil && c.Id < name.Id {
+			return false
+		}
+	}
+	return slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
 }
 
 // adopt makes the credentials that a device has added the owner's.

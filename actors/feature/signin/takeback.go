@@ -21,6 +21,7 @@ var takeBacks = entity.OneRow[pb.TakeBack]()
 func beginTakeBack(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	user.KeepAccount(tx)
 	dropNewNumber(tx)
+	stopReset(tx)
 	device, _ := known.Get(tx, thisDevice(tx))
 	old, begun := takeBacks.Get(tx)
 	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
@@ -87,6 +88,9 @@ func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToT
 	switch {
 	case !ok:
 		return nil, entity.Errorf(entity.NotFound, "nobody is taking this account back")
+	case tx.Caller().Key() != "":
+		dropTakeBack(tx)
+		return &pb.ObjectToTakeBackResponse{}, nil
 	case !same(row.Credential, req.Proved.Credential):
 		return nil, errNoAnchor(row.Credential)
 	}

@@ -80,7 +80,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case len(entry.Doubts) > 1:
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
 	}
-	if way != pb.Credential_OTHER_DEVICE && !tooNew(tx, req.First) || req.Second != nil {
+	if way != pb.Credential_OTHER_DEVICE && !tooWeak(tx, req.First) || req.Second != nil && !tooWeak(tx, req.Second) {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
@@ -165,7 +165,7 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	case err != nil:
 	case twoSteps && !onlyNumber:
 		err = second(tx, req.Proved)
-	case owns(tx, req.Proved) && tooNew(tx, req.Proved) && !req.Number:
+	case owns(tx, req.Proved) && tooWeak(tx, req.Proved) && !req.Number:
 		err = entity.Errorf(entity.Denied, "this is too new in your account to confirm a change; use your password or your passkey")
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
 		err = spend(tx, req.Proved)
@@ -175,7 +175,7 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	if err != nil {
 		return nil, err
 	}
-	if noteNumber(tx, req.Proved); !onlyNumber && (twoSteps || !tooNew(tx, req.Proved)) {
+	if noteNumber(tx, req.Proved); !onlyNumber && !tooWeak(tx, req.Proved) {
 		setConfirmed(tx)
 	}
 	return &pb.ConfirmLoginResponse{}, nil

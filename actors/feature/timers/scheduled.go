@@ -124,8 +124,9 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	}
 	resp, bytes := &pb.ScheduledResponse{}, 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
+	author, _ := user.Standing(v, v.Caller().User) // Without an answer the list is still of use.
 	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
-		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At}
+		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: stopped(row, author)}
 		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
@@ -133,6 +134,12 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 		resp.Messages = append(resp.Messages, item)
 	}
 	return resp, nil
+}
+
+// stopped reports whether a message is from before its author took their account back, and so may be a thief's.
+// So may one of the minute after: its call was on its way.
+func stopped(row *pb.ScheduledMessage, author *pb.PersonStandingResponse) bool {
+	return author.GetTakenBackAt() != 0 && row.ChangedAt < author.TakenBackAt+time.Minute.Milliseconds()
 }
 
 // peerErased deletes what waits for an erased person, or the next one with their id would get it. The
@@ -171,7 +178,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
-	if !author.Suspended && author.TakenBackAt <= row.ChangedAt { // Otherwise it may be a thief's.
+	if !author.Suspended && !stopped(row, author) {
 		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
 			send.Reply = row.Reply

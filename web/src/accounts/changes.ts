@@ -21,10 +21,10 @@ export const confirmed = (then: () => unknown) => void Promise.all([knock('Crede
   if (trusted_at) return inSheet({ title: say.newHere, says: say.newHereSays(moment(trusted_at)), others: [[t.understood, closeSheet], anchor && [say.stolen, () => takeBack(anchor), 'plain']] });
   // While no name is the anchor, a code confirms nothing.
   const usable = credentials.filter((c) => isName(anchor) || !isName(c));
-  return may ? then() : confirm(usable, then);
+  return may ? then() : confirm(usable, then, usable.length < credentials.length);
 }).catch(failed);
 
-function confirm(all: CredentialItem[], then: () => unknown) {
+function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean) {
   const has = (way: Way) => all.find((c) => c.way === way);
   const use = (proof: Proof) => knock('Credentials.Confirm', { proof, installation: installation() }).then(then);
   const second = has('SECOND_PASSWORD');
@@ -33,7 +33,7 @@ function confirm(all: CredentialItem[], then: () => unknown) {
   const linked = second ? [] : providers().filter((p) => all.some((c) => c.way === 'PROVIDER' && c.label === p.title));
   const reset = () => inSheet({ title: say.forgotten, says: say.forgottenSays, main: [say.reset, () => { closeSheet(); return knock('Credentials.SetReset', { wanted: true }).catch(failed); }] });
   inSheet({
-    title: say.confirm, says: say.confirmSays,
+    title: say.confirm, says: codesLater && !second ? `${say.confirmSays} ${say.codesLater}` : say.confirmSays,
     fields: password && [[say.ways[password.way as Way], 'password']], main: password && [t.continue, (answer) => use({ answer })],
     others: [
       has('PASSKEY') && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())],

@@ -434,7 +434,8 @@ export interface Methods {
   'Privacy.Explain': [ExplainPrivacyRequest, ExplainPrivacyResponse];
   /**
    * Block keeps somebody away from the caller. They are not told. What both have said stays
-   * readable for both.
+   * readable for both, until its author changes it: a message that the other person edits afterwards has no
+   * content for the caller.
    */
   'Privacy.Block': [BlockRequest, BlockResponse];
   /** Unblock ends the caller's block of a person. */
@@ -525,8 +526,8 @@ export interface Methods {
   /** StopNewNumber stops the wait after which a new phone number replaces the old one. */
   'Credentials.StopNewNumber': [StopNewNumberRequest, StopNewNumberResponse];
   /**
-   * StopTakeBack is for whoever has not asked to take their account back. It needs a proof of the anchor. The
-   * other devices that wait are signed out.
+   * StopTakeBack is for whoever has not asked to take their account back. It needs a proof of the anchor, and
+   * signs out the other devices that wait. A server key needs no proof, and signs nobody out.
    */
   'Credentials.StopTakeBack': [StopTakeBackRequest, StopTakeBackResponse];
   /** Log returns what has happened to the account, the latest first. */
@@ -4172,8 +4173,8 @@ export interface RecognizeDeviceRequest {
   device_id?: string;
   /**
    * It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-   * credentials that they have added are removed, except a second password, the last way to sign in, and those of a
-   * device that was recognized before, or let in by a link.
+   * credentials that they have added are removed, except a second password, the last way to sign in, the anchor, and
+   * those of a device that was recognized before, or let in by a link.
    */
   stranger?: boolean;
 }
@@ -4348,6 +4349,8 @@ export interface ScheduledItem {
   reply?: Reply;
   /** Unix milliseconds. */
   at?: number;
+  /** The caller has taken their account back since, so it is not sent unless they change it. */
+  stopped?: boolean;
 }
 
 /** AutoDeleteChanged is sent when the time after which new messages are deleted has changed. */

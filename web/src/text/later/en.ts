@@ -220,6 +220,7 @@ export const en = {
   sendThen: (when: string) => `Send ${when}`,
   noneScheduled: 'Nothing waits to be sent here',
   sendNow: 'Send now',
+  stoppedByTakeBack: 'Will not be sent: it is from before you took your account back',
   change: 'Change',
   dontSend: 'Do not send',
 };

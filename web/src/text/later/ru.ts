@@ -196,6 +196,7 @@ export const ru: Later = {
   sendThen: (when) => `Отправить: ${when}`,
   noneScheduled: 'Здесь ничего не запланировано',
   sendNow: 'Отправить сейчас',
+  stoppedByTakeBack: 'Не будет отправлено: отложено до возврата учётной записи',
   change: 'Изменить',
   dontSend: 'Не отправлять',
 };

@@ -1,0 +1,203 @@
+package signin
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A siege is a game without the gateway, so it is fast enough for every kind of owner and every method that changes
+// who gets in. The thief has the owner's phone, for an hour its codes, and never a password of the owner's. Within a
+// week of that hour the owner takes the account back with whatever they have.
+type siege struct {
+	*world
+	*rand.Rand
+	user           string
+	owners, thiefs []*pb.Credential
+	codes          []*pb.Credential // the owner's that the thief can prove now
+	second         *pb.Credential   // the owner's, if they have one
+	devices        []string         // the thief's
+	story          []string
+}
+
+func TestNoDoorLeadsAThiefPastTheAnchor(t *testing.T) {
+	const worlds = 4
+	for first := range worlds {
+		t.Run(fmt.Sprint(first), func(t *testing.T) {
+			w := newWorld(t)
+			for seed := first; seed < 5**games; seed += worlds {
+				w.heard, w.calls = nil, nil
+				(&siege{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), user: fmt.Sprint("owner", seed)}).play()
+			}
+		})
+	}
+}
+
+func (s *siege) play() {
+	defer func() {
+		if s.t.Failed() {
+			s.t.Logf("%s:\n%s", s.user, strings.Join(s.story, "\n"))
+		}
+	}()
+	changed := s.settle()
+	s.thiefs = s.credentials("thief", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD, pb.Credential_PASSKEY, pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL)
+	began := s.Now()
+	for range 1 + s.IntN(40) {
+		s.move()
+	}
+	s.codes, s.story = nil, append(s.story, "no more codes")
+	s.besieged(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
+	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) { // Until then the anchor is an address that they have given up.
+		s.besieged(due)
+	}
+	s.pass(10 * time.Minute)
+	if !slices.ContainsFunc(s.owners, s.takesBack) {
+		s.t.Fatal("nothing of the owner's takes the account back")
+	}
+	s.besieged(s.Now().Add(day))
+	s.besieged(s.Now().Add(8 * day))
+	all := s.look(s.user).Credentials
+	theirs := func(c *pb.Credential) bool { return strings.Contains(c.Name, "thief") }
+	if len(all) == 0 || slices.ContainsFunc(all, theirs) {
+		s.t.Fatalf("the account has %v", all)
+	}
+	for _, device := range s.devices {
+		if _, err := s.asks(device, &pb.SetResetRequest{}); err == nil {
+			s.t.Fatalf("%s is still in", device)
+		}
+	}
+}
+
+// settle gives the owner an account. It returns when they have replaced their anchor, if they have.
+func (s *siege) settle() (changed time.Time) {
+	s.owners = s.credentials("owner", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD)
+	s.Shuffle(3, func(i, j int) { s.owners[i], s.owners[j] = s.owners[j], s.owners[i] })
+	s.owners, s.devices = s.owners[:1+s.IntN(3)], []string{"phone"}
+	does := func(req proto.Message) {
+		_, err := s.asks("phone", req)
+		must(s.t, err)
+	}
+	does(&pb.EnterRequest{First: s.proof(s.owners[0]), Create: true, Network: "home"})
+	confirms, young := s.owners[0], s.IntN(3) == 0
+	if s.IntN(2) == 0 {
+		more := s.credentials("owner", pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL)
+		for _, c := range more[:1+s.IntN(2)] {
+			does(&pb.KeepCredentialRequest{Proved: &pb.Proved{Id: s.Uint64(), Credential: c}})
+			s.codes = append(s.codes, c)
+		}
+		s.second, confirms, s.codes = more[0], more[0], s.codes[1:]
+	}
+	s.pass(8 * day)
+	does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
+	for _, c := range s.owners[1:] {
+		does(&pb.KeepCredentialRequest{Proved: s.proof(c)})
+	}
+	if !young {
+		s.pass(8 * day)
+	}
+	if s.owners[0].Way == pb.Credential_MAIL && s.IntN(3) == 0 {
+		s.owners[0], changed = s.credentials("owner's new", pb.Credential_MAIL)[0], s.Now()
+		does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
+		does(&pb.KeepCredentialRequest{Proved: s.proof(s.owners[0])})
+	}
+	s.pass([]time.Duration{time.Hour, 3 * day, 7*day - 2*time.Hour}[s.IntN(3)])
+	does(&pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix()}) // So the account is not dormant.
+	for _, c := range s.owners {
+		if c.Way.Leads() {
+			s.codes = append(s.codes, c)
+		}
+	}
+	return changed
+}
+
+func (s *siege) credentials(whose string, ways ...pb.Credential_Way) (all []*pb.Credential) {
+	for _, way := range ways {
+		all = append(all, &pb.Credential{Way: way, Name: fmt.Sprint("+", way, " of the ", whose, " in ", s.user)})
+	}
+	return all
+}
+
+// proof is what the gateway makes of a code or a password. It cannot tell a recovery address from another one.
+func (s *siege) proof(c *pb.Credential) *pb.Proved {
+	if c = c.CloneVT(); c.Way == pb.Credential_RECOVERY_MAIL {
+		c.Way = pb.Credential_MAIL
+	}
+	return &pb.Proved{Id: s.Uint64(), Credential: c}
+}
+
+func (s *siege) asks(device string, req proto.Message) (proto.Message, error) {
+	who := entity.Caller{Tenant: 1, User: s.user, Number: entity.UserNumber(1, s.user), Device: device}
+	reply, err := call[proto.Message](&visit{Desk: s.Desk, ctx: s.t.Context()}, who, req)
+	if err == nil {
+		s.story = append(s.story, fmt.Sprintf("%s %s %T %v: %v", s.Now().Format("02 15:04"), device, req, req, reply))
+	}
+	return reply, err
+}
+
+func (s *siege) takesBack(c *pb.Credential) bool {
+	req := &pb.EnterRequest{First: s.proof(c), TakeBack: true, Network: "abroad"}
+	reply, _ := s.asks("the owner's", req)
+	if resp, _ := reply.(*pb.EnterResponse); resp.GetSecondFactor() != nil && s.second != nil {
+		req.Second = s.proof(s.second)
+		reply, _ = s.asks("the owner's", req)
+	}
+	resp, _ := reply.(*pb.EnterResponse)
+	return resp.GetIssuedAt() != 0
+}
+
+// besieged lets the thief move until a time.
+func (s *siege) besieged(until time.Time) {
+	for range 3 {
+		for range s.IntN(8) {
+			s.move()
+		}
+		s.pass(max(0, until.Sub(s.Now())) / 2)
+	}
+	s.pass(max(0, until.Sub(s.Now())))
+}
+
+func (s *siege) move() {
+	provable, device := slices.Concat(s.codes, s.codes, s.thiefs), s.devices[s.IntN(len(s.devices))]
+	any := func() *pb.Credential { return provable[s.IntN(len(provable))] }
+	first := any()
+	for first.Way == pb.Credential_SECOND_PASSWORD { // The gateway takes it only after another proof.
+		first = any()
+	}
+	for _, c := range provable {
+		if s.IntN(3) == 0 {
+			_, _ = s.asks(device, &pb.ConfirmLoginRequest{Proved: s.proof(c), Number: s.IntN(4) == 0}) // Most moves are refused.
+		}
+	}
+	var req proto.Message
+	switch fresh := fmt.Sprint("device", len(s.devices)); s.IntN(12) {
+	case 0, 1, 2, 3:
+		req = &pb.KeepCredentialRequest{Proved: &pb.Proved{Id: s.Uint64(), Credential: any()}, Present: true, NumberLost: s.IntN(2) == 0}
+	case 4:
+		req = &pb.RemoveCredentialRequest{Id: 1 + s.Uint32N(6)}
+	case 5, 6:
+		enter := &pb.EnterRequest{First: s.proof(first), TakeBack: s.IntN(3) == 0, Network: []string{"home", "far"}[s.IntN(2)]}
+		if s.IntN(2) == 0 {
+			enter.Second = s.proof(any())
+		}
+		req, device, s.devices = enter, fresh, append(s.devices, fresh)
+	case 7:
+		req, device = &pb.AskResetRequest{First: s.proof(first)}, "a new one"
+	case 8:
+		req = &pb.SetResetRequest{Wanted: true}
+	case 9:
+		req = &pb.RecognizeDeviceRequest{DeviceId: append(s.devices, "the owner's")[s.IntN(len(s.devices)+1)], Stranger: s.IntN(2) == 0}
+	case 10:
+		req = &pb.ObjectToTakeBackRequest{Proved: s.proof(any())}
+	default:
+		req = allOthers()
+	}
+	_, _ = s.asks(device, req) // As above.
+}

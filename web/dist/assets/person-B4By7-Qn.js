@@ -1,0 +1,1 @@
+export{t as Person}from"./person-5sdSwFUh.js";

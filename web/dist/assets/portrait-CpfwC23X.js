@@ -1,0 +1,1 @@
+import{F as e,O as t,Y as n,dt as r}from"./first-CW7OZ6mU.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(n,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:e(i)}),r(`p`,{class:`small soft`,children:t(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

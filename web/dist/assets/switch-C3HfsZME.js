@@ -1,1 +1,0 @@
-import{Yt as e,st as t}from"./first-TV6BHx-L.js";import{t as n}from"./all-jpX2vf2Y.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

@@ -1,0 +1,1 @@
+import{Yt as e,st as t}from"./first-CW7OZ6mU.js";import{t as n}from"./all-BqJL5Gae.js";var r=r=>t(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{e(r.token),location.reload()});export{r as askToSwitch};

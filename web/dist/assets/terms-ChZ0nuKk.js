@@ -1,1 +1,0 @@
-export{t as Accept,n as Terms}from"./terms-Dn7Qip6D.js";

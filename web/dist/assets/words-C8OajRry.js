@@ -1,0 +1,2 @@
+const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-Dx8Km0pF.js","assets/first-CW7OZ6mU.js","assets/first-u9U8q2cI.css"])))=>i.map(i=>d[i]);
+import{hn as e,kn as t}from"./first-CW7OZ6mU.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-DqdVO-lO.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-Dx8Km0pF.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-D34vmGvQ.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};
