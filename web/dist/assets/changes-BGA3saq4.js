@@ -1,0 +1,1 @@
+export{r as confirmed}from"./changes-KR7k_B-J.js";

@@ -1,1 +1,0 @@
-export{n as askRemove}from"./list-CUs9_qH0.js";

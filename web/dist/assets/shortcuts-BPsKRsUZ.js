@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-tW5hew0a.js";

@@ -1,1 +1,0 @@
-import{pt as e,tn as t}from"./first-F3oDCNas.js";import{t as n}from"./all-gcR7WqCV.js";var r=r=>e(n.switchAsk,n.switchSays(r.user),n.switchAccount,()=>{t(r.token),location.reload()});export{r as askToSwitch};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-D-hvcpl0.js","assets/first-F3oDCNas.js","assets/first-D3k6kXXZ.css"])))=>i.map(i=>d[i]);
-import{In as e,Sn as t}from"./first-F3oDCNas.js";var n={en:async()=>(await e(async()=>{let{en:e}=await import(`./en-DLnljE2r.js`);return{en:e}},[])).en,ru:async()=>(await e(async()=>{let{ru:e}=await import(`./ru-D-hvcpl0.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await e(async()=>{let{zh:e}=await import(`./zh-cyf2mRFf.js`);return{zh:e}},[])).zh},r;await t(async e=>{r=await n[e]()});export{r as t};
