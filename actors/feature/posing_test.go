@@ -162,3 +162,16 @@ func TestANumberInAnAddressBookMakesAContactOnlyOnce(t *testing.T) {
 		t.Errorf("kim has the contacts %v", got)
 	}
 }
+
+func TestAnAddressBookKeepsNoIDOfAContactWhoWasRemoved(t *testing.T) {
+	s, kim, eve := posing(t)
+	grounds["imported contact"](s, kim, eve)
+	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})
+	s.Look(kim, func(v *entity.View) {
+		for _, row := range entity.TableBy[pb.ImportedContactKey]().Scan(v, nil) {
+			if row.UserId != "" {
+				t.Errorf("her address book has %v", row)
+			}
+		}
+	})
+}

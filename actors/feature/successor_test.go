@@ -65,7 +65,7 @@ func TestASuccessorHasToAskBeforeTheyWrite(t *testing.T) {
 	}
 }
 
-func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberAgain(t *testing.T) {
+func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberOnlyAfterANewImport(t *testing.T) {
 	s := newServer(t)
 	s.limit("found_by_number", true)
 	ann, bob := s.signUp("ann"), caller(1, "bob")
@@ -81,8 +81,12 @@ func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberAgain(t *testing.T) 
 	s.deleteAccount(bob)
 	after := contacts()
 	s.signIn(caller(1, "robert"), bobsNumber)
-	if again := contacts(); len(before) != 1 || len(after) != 0 || len(again) != 1 || again[0].UserId != "robert" {
+	if again := contacts(); len(before) != 1 || len(after) != 0 || len(again) != 0 {
 		t.Errorf("the contacts are %v, after the erasure %v, and with a new account %v", before, after, again)
+	}
+	do[*pb.ForgetContactsResponse](s, ann, "Contacts.Forget", &pb.ForgetContactsRequest{})
+	if s.importBob(ann); len(contacts()) != 1 {
+		t.Error("a new address book does not find the new account")
 	}
 }
 

@@ -1118,7 +1118,7 @@ type LookAtLoginResponse struct {
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
 	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it is still the anchor.
 	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
-	NewLock       bool                   `protobuf:"varint,8,opt,name=new_lock,json=newLock,proto3" json:"new_lock,omitempty"` // The anchor can still get past the second password.
+	Urgent        bool                   `protobuf:"varint,8,opt,name=urgent,proto3" json:"urgent,omitempty"`                  // The week of a new second password, a new number or a reset is running.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1202,9 +1202,9 @@ func (x *LookAtLoginResponse) GetKeptOut() bool {
 	return false
 }
 
-func (x *LookAtLoginResponse) GetNewLock() bool {
+func (x *LookAtLoginResponse) GetUrgent() bool {
 	if x != nil {
-		return x.NewLock
+		return x.Urgent
 	}
 	return false
 }
@@ -3337,7 +3337,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0eBarNameRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
 	"\x0fBarNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"\x8f\x02\n" +
+	"\x12LookAtLoginRequest\"\x8c\x02\n" +
 	"\x13LookAtLoginResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
@@ -3345,8 +3345,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06exists\x18\x04 \x01(\bR\x06exists\x12\x16\n" +
 	"\x06erased\x18\x05 \x01(\bR\x06erased\x12+\n" +
 	"\x06former\x18\x06 \x01(\v2\x13.kith.v1.FormerNameR\x06former\x12\x19\n" +
-	"\bkept_out\x18\a \x01(\bR\akeptOut\x12\x19\n" +
-	"\bnew_lock\x18\b \x01(\bR\anewLock\"A\n" +
+	"\bkept_out\x18\a \x01(\bR\akeptOut\x12\x16\n" +
+	"\x06urgent\x18\b \x01(\bR\x06urgent\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
 	"\x15CreateAccountResponse\"\xdf\x02\n" +

@@ -384,7 +384,7 @@ func (m *LookAtLoginResponse) CloneVT() *LookAtLoginResponse {
 	r.Erased = m.Erased
 	r.Former = m.Former.CloneVT()
 	r.KeptOut = m.KeptOut
-	r.NewLock = m.NewLock
+	r.Urgent = m.Urgent
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -2062,9 +2062,9 @@ func (m *LookAtLoginResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.NewLock {
+	if m.Urgent {
 		i--
-		if m.NewLock {
+		if m.Urgent {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -4395,7 +4395,7 @@ func (m *LookAtLoginResponse) SizeVT() (n int) {
 	if m.KeptOut {
 		n += 2
 	}
-	if m.NewLock {
+	if m.Urgent {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -7208,7 +7208,7 @@ func (m *LookAtLoginResponse) UnmarshalVT(dAtA []byte) error {
 			m.KeptOut = bool(v != 0)
 		case 8:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field NewLock", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Urgent", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -7225,7 +7225,7 @@ func (m *LookAtLoginResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.NewLock = bool(v != 0)
+			m.Urgent = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

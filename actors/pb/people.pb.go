@@ -854,7 +854,8 @@ type PersonStandingResponse struct {
 	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // Or frozen.
 	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
 	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                  // Only of a minor: the caller may write to them.
-	TakenBackAt   int64                  `protobuf:"varint,5,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"` // When they last took their account back, in Unix milliseconds.
+	TakenBackAt   int64                  `protobuf:"varint,5,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"` // When they last took their account back, in Unix milliseconds,
+	TakenBackBy   string                 `protobuf:"bytes,6,opt,name=taken_back_by,json=takenBackBy,proto3" json:"taken_back_by,omitempty"`  // and on which device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -924,6 +925,13 @@ func (x *PersonStandingResponse) GetTakenBackAt() int64 {
 	return 0
 }
 
+func (x *PersonStandingResponse) GetTakenBackBy() string {
+	if x != nil {
+		return x.TakenBackBy
+	}
+	return ""
+}
+
 var File_actors_feature_people_people_proto protoreflect.FileDescriptor
 
 const file_actors_feature_people_people_proto_rawDesc = "" +
@@ -988,13 +996,14 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"J\n" +
 	"\x15PersonStandingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\atowards\x18\x02 \x01(\tR\atowards\"\x9e\x01\n" +
+	"\atowards\x18\x02 \x01(\tR\atowards\"\xc2\x01\n" +
 	"\x16PersonStandingResponse\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\bR\x06blocks\x12\x1c\n" +
 	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x14\n" +
 	"\x05minor\x18\x03 \x01(\bR\x05minor\x12\x14\n" +
 	"\x05knows\x18\x04 \x01(\bR\x05knows\x12\"\n" +
-	"\rtaken_back_at\x18\x05 \x01(\x03R\vtakenBackAt*a\n" +
+	"\rtaken_back_at\x18\x05 \x01(\x03R\vtakenBackAt\x12\"\n" +
+	"\rtaken_back_by\x18\x06 \x01(\tR\vtakenBackBy*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bRECENTLY\x10\x01\x12\x0f\n" +

@@ -280,6 +280,7 @@ func (m *PersonStandingResponse) CloneVT() *PersonStandingResponse {
 	r.Minor = m.Minor
 	r.Knows = m.Knows
 	r.TakenBackAt = m.TakenBackAt
+	r.TakenBackBy = m.TakenBackBy
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1046,6 +1047,13 @@ func (m *PersonStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.TakenBackBy) > 0 {
+		i -= len(m.TakenBackBy)
+		copy(dAtA[i:], m.TakenBackBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TakenBackBy)))
+		i--
+		dAtA[i] = 0x32
+	}
 	if m.TakenBackAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakenBackAt))
 		i--
@@ -1388,6 +1396,10 @@ func (m *PersonStandingResponse) SizeVT() (n int) {
 	}
 	if m.TakenBackAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakenBackAt))
+	}
+	l = len(m.TakenBackBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3238,6 +3250,38 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 6:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackBy", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.TakenBackBy = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

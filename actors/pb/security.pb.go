@@ -367,6 +367,8 @@ type OwnCredentials struct {
 	LockedBy          string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device.
 	TakenBackAt       int64  `protobuf:"varint,9,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"`
 	TakeBackStoppedAt int64  `protobuf:"varint,10,opt,name=take_back_stopped_at,json=takeBackStoppedAt,proto3" json:"take_back_stopped_at,omitempty"`
+	GuardsFrom        int64  `protobuf:"varint,11,opt,name=guards_from,json=guardsFrom,proto3" json:"guards_from,omitempty"`     // When that second password begins to stop the anchor.
+	TakenBackBy       string `protobuf:"bytes,12,opt,name=taken_back_by,json=takenBackBy,proto3" json:"taken_back_by,omitempty"` // The device.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -469,6 +471,20 @@ func (x *OwnCredentials) GetTakeBackStoppedAt() int64 {
 		return x.TakeBackStoppedAt
 	}
 	return 0
+}
+
+func (x *OwnCredentials) GetGuardsFrom() int64 {
+	if x != nil {
+		return x.GuardsFrom
+	}
+	return 0
+}
+
+func (x *OwnCredentials) GetTakenBackBy() string {
+	if x != nil {
+		return x.TakenBackBy
+	}
+	return ""
 }
 
 // A SecurityEntry is a line in the log that people read to see whether somebody else uses their
@@ -597,7 +613,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\xdf\x03\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xaa\x04\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
@@ -610,7 +626,10 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tlocked_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\blockedBy\x12\"\n" +
 	"\rtaken_back_at\x18\t \x01(\x03R\vtakenBackAt\x12/\n" +
 	"\x14take_back_stopped_at\x18\n" +
-	" \x01(\x03R\x11takeBackStoppedAt:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x89\a\n" +
+	" \x01(\x03R\x11takeBackStoppedAt\x12\x1f\n" +
+	"\vguards_from\x18\v \x01(\x03R\n" +
+	"guardsFrom\x12(\n" +
+	"\rtaken_back_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vtakenBackBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x89\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +

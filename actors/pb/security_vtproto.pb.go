@@ -57,6 +57,8 @@ func (m *OwnCredentials) CloneVT() *OwnCredentials {
 	r.LockedBy = m.LockedBy
 	r.TakenBackAt = m.TakenBackAt
 	r.TakeBackStoppedAt = m.TakeBackStoppedAt
+	r.GuardsFrom = m.GuardsFrom
+	r.TakenBackBy = m.TakenBackBy
 	if rhs := m.Credentials; rhs != nil {
 		tmpContainer := make([]*Credential, len(rhs))
 		for k, v := range rhs {
@@ -213,6 +215,18 @@ func (m *OwnCredentials) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.TakenBackBy) > 0 {
+		i -= len(m.TakenBackBy)
+		copy(dAtA[i:], m.TakenBackBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TakenBackBy)))
+		i--
+		dAtA[i] = 0x62
+	}
+	if m.GuardsFrom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GuardsFrom))
+		i--
+		dAtA[i] = 0x58
 	}
 	if m.TakeBackStoppedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakeBackStoppedAt))
@@ -460,6 +474,13 @@ func (m *OwnCredentials) SizeVT() (n int) {
 	}
 	if m.TakeBackStoppedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakeBackStoppedAt))
+	}
+	if m.GuardsFrom != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.GuardsFrom))
+	}
+	l = len(m.TakenBackBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1011,6 +1032,57 @@ func (m *OwnCredentials) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GuardsFrom", wireType)
+			}
+			m.GuardsFrom = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.GuardsFrom |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackBy", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.TakenBackBy = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1046,6 +1046,7 @@ type ScheduledMessage struct {
 	Reply         *Reply                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, like the other.
 	ChangedAt     int64                  `protobuf:"varint,4,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
+	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1106,6 +1107,13 @@ func (x *ScheduledMessage) GetChangedAt() int64 {
 		return x.ChangedAt
 	}
 	return 0
+}
+
+func (x *ScheduledMessage) GetChangedBy() string {
+	if x != nil {
+		return x.ChangedBy
+	}
+	return ""
 }
 
 // ScheduledHead is the id of the last scheduled message.
@@ -1217,13 +1225,15 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\aKeeping\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
-	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xe7\x01\n" +
+	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\x8c\x02\n" +
 	"\x10ScheduledMessage\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x02 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
-	"changed_at\x18\x04 \x01(\x03R\tchangedAt:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"K\n" +
+	"changed_at\x18\x04 \x01(\x03R\tchangedAt\x12#\n" +
+	"\n" +
+	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"K\n" +
 	"\rScheduledHead\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x012\xa1\x06\n" +
 	"\x06Timers\x12k\n" +

@@ -390,6 +390,7 @@ func (m *ScheduledMessage) CloneVT() *ScheduledMessage {
 	r.Reply = m.Reply.CloneVT()
 	r.At = m.At
 	r.ChangedAt = m.ChangedAt
+	r.ChangedBy = m.ChangedBy
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1348,6 +1349,13 @@ func (m *ScheduledMessage) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.ChangedBy) > 0 {
+		i -= len(m.ChangedBy)
+		copy(dAtA[i:], m.ChangedBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ChangedBy)))
+		i--
+		dAtA[i] = 0x2a
+	}
 	if m.ChangedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ChangedAt))
 		i--
@@ -1758,6 +1766,10 @@ func (m *ScheduledMessage) SizeVT() (n int) {
 	}
 	if m.ChangedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ChangedAt))
+	}
+	l = len(m.ChangedBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3775,6 +3787,38 @@ func (m *ScheduledMessage) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 5:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ChangedBy", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ChangedBy = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -48,9 +48,9 @@ type budget struct {
 	of   string // completes "there were too many …"
 }
 
-// reserve returns a tenth more.
-func (b budget) reserve() budget {
-	b.who, b.rate = "reserve of "+b.who, limit.Rate{Each: 10 * b.rate.Each, Burst: b.rate.Burst / 10}
+// reserve returns a tenth more, for some.
+func (b budget) reserve(whom string) budget {
+	b.who, b.rate = "reserve of "+b.who+" for "+whom, limit.Rate{Each: 10 * b.rate.Each, Burst: b.rate.Burst / 10}
 	return b
 }
 

@@ -124,8 +124,13 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAt
 	if err != nil {
 		return nil, err
 	}
-	if err = v.spend(shared...); err != nil && (known || urgent) {
-		shared = []budget{shared[len(shared)-1].reserve()}
+	total := shared[len(shared)-1]
+	if err = v.spend(shared...); err != nil && known {
+		shared = []budget{total.reserve("known devices")}
+		err = v.spend(shared...)
+	}
+	if err != nil && urgent { // Unknown devices share the few codes of a name, so one account cannot use this up.
+		shared, known = []budget{total.reserve("urgent names")}, false
 		err = v.spend(shared...)
 	}
 	if err != nil {
@@ -144,7 +149,7 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAt
 func (v *visit) asker(c *pb.Credential, ticket string) (device string, known, urgent bool, err error) {
 	if ticket == "" {
 		at, err := v.lookUp(c)
-		return v.device, at.GetKnown(), len(at.former) > 0 || at.GetNewLock(), err
+		return v.device, at.GetKnown(), len(at.former) > 0 || at.GetUrgent(), err
 	}
 	t, err := v.redeem(ticket, pb.Ticket_SECOND)
 	if err != nil {

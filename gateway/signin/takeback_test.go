@@ -416,7 +416,6 @@ func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
 	phone.do(scheduled("send money"))
 	w.pass(day)
 	must(t, phone.directly(scheduled("more money"))) // It was past the door.
-	w.pass(time.Minute)
 	ann.do(scheduled("I am back"))
 	if all := ann.do(&pb.ScheduledRequest{ConversationId: group}).(*pb.ScheduledResponse).Messages; !all[0].Stopped || all[2].Stopped {
 		t.Errorf("her list has %v", all)
@@ -451,23 +450,59 @@ func TestAThiefsResetTakesNoNumberFromATakeBack(t *testing.T) {
 	ann.signsInWith("PHONE +44…23")
 }
 
-func TestAStrangersAddressLeavesAlthoughItWouldFollowTheAnchor(t *testing.T) {
-	w, ann := settled(t, annMail)
-	ann.confirms(annMail).adds(annNumber).pass(8 * day)
-	ann.disowns(w.app().signIn(annNumber).adds(eveMail))
-	ann.signsInWith("PHONE +44…23")
+func TestCallingTheOwnerAStrangerRemovesNoNameThatFollowsTheAnchor(t *testing.T) {
+	w, phone := settled(t, annMail)
+	laptop := w.app().signIn(annMail).adds(newMail)
+	w.pass(2 * day)
+	phone.confirms(newMail).adds(newNumber).disowns(laptop)
+	w.pass(5 * day)
+	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+}
+
+func TestANameThatComesAfterTheAnchorHasLeftFollowsItWithoutAGap(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann := w.app()
+	ann.finish(signUp(gardener))
+	ann.adds(annNumber).pass(8 * day)
+	ann.confirmsWithPassword().removes(pb.Credential_PHONE)
+	w.pass(5 * time.Minute)
+	if ann.adds(annMail).pass(7*day - time.Minute); ann.list().Anchor.GetWay() != pb.Credential_MAIL {
+		t.Errorf("the anchor is %v", ann.list().Anchor)
+	}
+}
+
+func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(newMail).locks().pass(13 * day)
+	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+}
+
+func TestAStrangersPasskeyLeavesWhileThePasswordIsTheAnchor(t *testing.T) {
+	w := newWorld(t, "password_sign_up", true)
+	ann, eve := w.app(), w.app()
+	ann.finish(signUp(gardener))
+	eve.finish(with(gardener))
+	_, passkey := eve.makes(page)
+	eve.do(passkey)
+	ann.confirmsWithPassword().adds(annMail).disowns(eve)
+	ann.signsInWith("MAIL a…@example.org", "PASSWORD ")
 }
 
 func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
 	for name, steal := range map[string]func(*app){
 		"replaced": func(phone *app) { phone.adds(eveMail).removes(pb.Credential_PHONE) },
 		"locked":   func(phone *app) { phone.locks() },
+		"a new number waits": func(phone *app) {
+			phone.pass(time.Hour)
+			phone.do(&pb.AddCredentialRequest{Proof: phone.code(newNumber), NumberLost: true})
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "codes_per_prefix", 1)
-			phone := w.app().signIn(annNumber)
+			w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_pause", time.Duration(0))
+			phone, own := w.app().signIn(annNumber), w.stranger(4).signIn(annNumber+"3")
 			steal(phone)
-			w.stranger(2).code(annNumber + "1")
+			w.stranger(2).try(&pb.SendCodeRequest{To: annNumber + "1"})
+			own.code(annNumber + "3") // The reserve of known devices is used up, too.
 			w.stranger(3).refused(&pb.SendCodeRequest{To: annNumber + "2"}, entity.Exhausted)
 			w.stranger(1).takesBack(annNumber).inside(phone, true)
 		})

@@ -98,6 +98,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 	user.Contacts.Delete(tx, key)
 	user.Retie(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
+	unlink(tx, other.Number)
 	return &pb.RemoveContactResponse{}, count(tx, -1)
 }
 
@@ -109,10 +110,15 @@ func contactErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	}
 	user.Contacts.Delete(tx, key)
 	tx.Emit(&pb.ContactChanged{})
-	if book, _ := books.Get(tx); book.GetImported() > 0 {
-		tx.Continue(&pb.MissContactRequest{User: req.User})
-	}
+	unlink(tx, req.User)
 	return count(tx, -1)
+}
+
+// unlink takes the id of somebody who is no contact any more out of the address book: no erasure would find it there.
+func unlink(tx *entity.Tx, who uint64) {
+	if book, _ := books.Get(tx); book.GetImported() > 0 {
+		tx.Continue(&pb.MissContactRequest{User: who})
+	}
 }
 
 // count changes the number of contacts. It returns an error if there would be too many.

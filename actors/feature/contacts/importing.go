@@ -175,7 +175,7 @@ func discover(tx *entity.Tx, number, id string, later bool) bool {
 	return true
 }
 
-// miss forgets who had a number, after they were erased. The number finds nobody else: its next account may be
+// miss forgets who had a number, after they were erased or removed. The number finds nobody else: its next account may be
 // that of somebody who was blocked, or of a stranger.
 func miss(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
 	rows := 0

@@ -35,13 +35,17 @@ func anchor(v entity.Viewer) *pb.Credential {
 		return f.Credential
 	}
 	name := oldestName(v)
-	older := func(c *pb.Credential) bool {
-		return c.Id < name.Id && (c.Way == pb.Credential_PASSWORD || c.Way == pb.Credential_PASSKEY)
-	}
-	if name == nil || within(v, name.AddedAt, week.Of(v)) && slices.ContainsFunc(listed(v), older) {
+	if name == nil || within(v, name.AddedAt, week.Of(v)) && slices.ContainsFunc(listed(v), precedes(name)) {
 		return user.Credential(v, pb.Credential_PASSWORD)
 	}
 	return name
+}
+
+// precedes returns whether a credential is a password or a passkey that was there before a name.
+func precedes(name *pb.Credential) func(*pb.Credential) bool {
+	return func(c *pb.Credential) bool {
+		return c.Id < name.Id && (c.Way == pb.Credential_PASSWORD || c.Way == pb.Credential_PASSKEY)
+	}
 }
 
 func oldestName(v entity.Viewer) (oldest *pb.Credential) {
@@ -74,7 +78,8 @@ func wayBack(v entity.Viewer) *pb.FormerName {
 // newLock reports whether the user has a second password that does not stop the anchor yet.
 func newLock(v entity.Viewer) bool {
 	own, _ := user.Credentials.Get(v)
-	return within(v, own.GetLockedAt(), week.Of(v)) && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetWay().Leads()
+	now := v.Now().UnixMilli()
+	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetWay().Leads()
 }
 
 // beforeAdding is called before the caller adds a credential.
@@ -83,8 +88,10 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 	switch {
 	case c.Way == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
 		own := user.Credentials.Edit(tx)
-		if own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device; tx.Caller().Key() != "" {
-			own.LockedAt = 0 // That of a server key guards at once.
+		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
+		// A name that follows an anchor which has left gets a whole week, too.
+		if own.GuardsFrom = max(own.LockedAt, wayBack(tx).GetUntil()) + week.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
+			own.GuardsFrom = 0
 		}
 		user.Credentials.Put(tx, own)
 	case old != nil && !several(c.Way) && !same(wayBack(tx).GetCredential(), c):
@@ -138,7 +145,7 @@ func warning(v entity.Viewer) *pb.FormerItem {
 		return &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn(f.LeftBy, f.LeftAt)}
 	}
 	if own, _ := user.Credentials.Get(v); newLock(v) {
-		return &pb.FormerItem{LeftAt: own.LockedAt, Until: own.LockedAt + week.Of(v).Milliseconds(), Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
+		return &pb.FormerItem{LeftAt: own.LockedAt, Until: own.GuardsFrom, Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
 	}
 	return nil
 }

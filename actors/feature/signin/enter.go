@@ -32,7 +32,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
-		Former: wayBack(v), NewLock: newLock(v), KeptOut: barFor(v) != nil,
+		Former: wayBack(v), Urgent: newLock(v) || newNumbers.Has(v) || user.Credentials.Edit(v).ResetAt != 0, KeptOut: barFor(v) != nil,
 	}, nil
 }
 

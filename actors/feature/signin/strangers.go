@@ -40,16 +40,15 @@ func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 // dispensable reports whether a credential may be removed without a confirmation. Whoever has found an old
 // phone can call the owner a stranger, and must neither be left with less to prove, nor change the anchor.
 func dispensable(tx *entity.Tx, c *pb.Credential) bool {
-	named, with := user.Profiles.Edit(tx).Username != "", anchor(tx)
+	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
+	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
-	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c):
+	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), wayBack(tx) != nil && same(name, c):
 		return false
-	case !with.GetWay().Leads() && !c.Way.Leads(): // Without it a new name might be the anchor.
-		if name := oldestName(tx); name != nil && c.Id < name.Id {
-			return false
-		}
+	case name != nil && !with.GetWay().Leads() && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
+		return false // Without it the new name would be the anchor.
 	}
-	return slices.ContainsFunc(listed(tx), func(other *pb.Credential) bool { return other.Id != c.Id && opens(other, named) })
+	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return opens(other, named) })
 }
 
 // adopt makes the credentials that a device has added the owner's.

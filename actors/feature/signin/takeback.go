@@ -75,7 +75,7 @@ func takeBack(tx *entity.Tx, row *pb.TakeBack) {
 		known.Delete(tx, key)
 	}
 	own := user.Credentials.Edit(tx)
-	own.TakenBackAt = tx.Now().UnixMilli()
+	own.TakenBackAt, own.TakenBackBy = tx.Now().UnixMilli(), tx.Caller().Device
 	changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKEN_BACK)
 }
 

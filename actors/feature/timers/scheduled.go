@@ -61,7 +61,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	old, _ := waiting.Get(tx, key)
 	conversation.Reserve(tx, conversation.Files(row.Content), false)
 	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
-	row.ChangedAt = tx.Now().UnixMilli()
+	row.ChangedAt, row.ChangedBy = tx.Now().UnixMilli(), tx.Caller().Device
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -137,9 +137,11 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 }
 
 // stopped reports whether a message is from before its author took their account back, and so may be a thief's.
-// So may one of the minute after: its call was on its way.
+// So may one that another device has changed in the seconds after: its call was on its way.
 func stopped(row *pb.ScheduledMessage, author *pb.PersonStandingResponse) bool {
-	return author.GetTakenBackAt() != 0 && row.ChangedAt < author.TakenBackAt+time.Minute.Milliseconds()
+	const onItsWay = 10 * time.Second
+	after := time.Duration(row.ChangedAt-author.GetTakenBackAt()) * time.Millisecond
+	return author.GetTakenBackAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.TakenBackBy)
 }
 
 // peerErased deletes what waits for an erased person, or the next one with their id would get it. The

@@ -9,8 +9,8 @@ import { complain, hide, locate, permission, recall, tell, trouble } from './loc
 import { reporting } from './own.ts';
 
 /**
- * between is the time from one fix to the next, in ms: the server's shortest tick. watchPosition would not
- * do. Each fix of a walker would be close to the last, so stays.ts would take the whole way for one place.
+ * between is the time from one fix to the next, in ms: the server's shortest tick. Others would see
+ * nothing of more fixes.
  */
 const between = 15 * 60_000;
 
