@@ -83,7 +83,7 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	if !v.sends(l.By) {
 		return nil, entity.Errorf(entity.Unsupported, "this server sends no codes by %s", l.By)
 	}
-	begun, err := v.allow(t.Proves, req.Ticket, costs)
+	begun, scarce, err := v.allow(t.Proves, req.Ticket, costs)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,9 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 		got, err = v.deliver(l, req.Language)
 	}
 	if err != nil { // The budgets stay spent: a service that answers too late may have sent it, and charges for it.
-		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
+		if !scarce {
+			v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
+		}
 		return nil, err
 	}
 	if c.Way == pb.Credential_PHONE {
@@ -116,13 +118,14 @@ func sentBefore(p *pb.Proved, begun *pb.BeginAttemptResponse) bool {
 
 // allow counts a code against all limits. When strangers have used up what all share, nothing is written any
 // more, and known devices have a reserve.
-func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAttemptResponse, error) {
+// A code that is scarce counts against its name also if it cannot be delivered.
+func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce bool, err error) {
 	if err := v.spend(v.newcomers()); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	device, known, urgent, err := v.asker(p.Credential, ticket)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	total := shared[len(shared)-1]
 	if err = v.spend(shared...); err != nil && known {
@@ -130,17 +133,17 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (*pb.BeginAt
 		err = v.spend(shared...)
 	}
 	if err != nil && urgent { // Unknown devices share the few codes of a name, so one account cannot use this up.
-		shared, known = []budget{total.reserve("urgent names")}, false
+		shared, known, scarce = []budget{total.reserve("urgent names")}, false, true
 		err = v.spend(shared...)
 	}
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	begun, err := v.begin(p.Credential.Name, p, device, known)
+	begun, err = v.begin(p.Credential.Name, p, device, known)
 	if err != nil || sentBefore(p, begun) {
 		v.refund(shared...)
 	}
-	return begun, err
+	return begun, scarce, err
 }
 
 // asker returns as which device a code is counted, and whether its account knows that one. All who have

@@ -1,6 +1,8 @@
 package signin
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
+	"kith/gateway/outbound"
 )
 
 // decoy passes a name through a new account.
@@ -459,16 +462,47 @@ func TestCallingTheOwnerAStrangerRemovesNoNameThatFollowsTheAnchor(t *testing.T)
 	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
-func TestANameThatComesAfterTheAnchorHasLeftFollowsItWithoutAGap(t *testing.T) {
+func TestANameThatComesAfterTheAnchorHasLeftIsAsWeakAsAnyBesideAPassword(t *testing.T) {
 	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann := w.app()
 	ann.finish(signUp(gardener))
 	ann.adds(annNumber).pass(8 * day)
 	ann.confirmsWithPassword().removes(pb.Credential_PHONE)
-	w.pass(5 * time.Minute)
-	if ann.adds(annMail).pass(7*day - time.Minute); ann.list().Anchor.GetWay() != pb.Credential_MAIL {
+	w.pass(6 * day)
+	ann.confirmsWithPassword().adds(eveMail).pass(time.Hour)
+	ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(eveMail)}, entity.Denied)
+	ann.confirmsWithPassword().removes(pb.Credential_MAIL)
+	if ann.adds(annMail).pass(2 * day); ann.list().Anchor.GetWay() != pb.Credential_PASSWORD {
 		t.Errorf("the anchor is %v", ann.list().Anchor)
 	}
+}
+
+func TestNoWaitBeginsAgainstANumberThatFollowsTheAnchor(t *testing.T) {
+	w, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(annNumber).removes(pb.Credential_MAIL)
+	phone.locks().pass(time.Hour)
+	phone.confirmsWithPassword().refused(&pb.AddCredentialRequest{Proof: phone.code(newNumber), NumberLost: true}, entity.Conflict)
+	eve := w.stranger(1)
+	if said := eve.refused(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket}, entity.Conflict); strings.Contains(said, "example") {
+		t.Errorf("a number alone learns the former address: %s", said)
+	}
+}
+
+func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
+	w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_pause", time.Duration(0))
+	w.app().signIn(annNumber).locks()
+	w.app().signIn(newNumber).locks()
+	w.stranger(2).code(annNumber + "1")
+	w.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
+		return nil, errors.New("opted out")
+	}
+	w.tenant.Phone.URL = "https://carrier.example"
+	w.Set(w.tenant)
+	for i := range 20 {
+		w.stranger(10 + i).try(&pb.SendCodeRequest{To: newNumber})
+	}
+	w.configure(Config{})
+	w.stranger(1).code(annNumber)
 }
 
 func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {

@@ -59,10 +59,19 @@ func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Way == b.Way && a.Name == b.Name }
 
-// tooWeak reports whether a proof is a code in an account whose anchor is no name. It confirms nothing, also if it is for
-// the recovery address: the anchor would have no way back.
+// follower returns the name that is the anchor as soon as the way back of a former one ends, or nil.
+func follower(v entity.Viewer) *pb.Credential {
+	f, name := wayBack(v), oldestName(v)
+	if f == nil || name == nil || name.AddedAt > f.LeftAt && slices.ContainsFunc(listed(v), precedes(name)) {
+		return nil
+	}
+	return name
+}
+
+// tooWeak reports whether a proof is a code in an account whose anchor is no name, or will be none. It confirms nothing,
+// also if it is for the recovery address: a password has no way back.
 func tooWeak(v entity.Viewer, p *pb.Proved) bool {
-	return p.Credential.Way.Leads() && !anchor(v).GetWay().Leads()
+	return p.Credential.Way.Leads() && (!anchor(v).GetWay().Leads() || wayBack(v) != nil && follower(v) == nil)
 }
 
 // wayBack returns the row of an anchor that has left, or nil.
@@ -102,10 +111,18 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 
 // beforeDisplacing is called before the caller replaces or removes a credential.
 func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
-	if f := wayBack(tx); f != nil && same(oldestName(tx), c) && tx.Caller().Key() == "" {
-		return entity.Errorf(entity.Conflict, "%s has left this account lately, so this one has to stay until %s, unless you bring that one back", f.Credential.Label, moment(f.Until))
+	if err := requireNoFollower(tx, c); err != nil {
+		return err
 	}
 	keepWayBack(tx, c)
+	return nil
+}
+
+// requireNoFollower returns an error if a credential has to stay, except for a server key.
+func requireNoFollower(v entity.Viewer, c *pb.Credential) error {
+	if c != nil && same(follower(v), c) && v.Caller().Key() == "" {
+		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", moment(wayBack(v).Until))
+	}
 	return nil
 }
 

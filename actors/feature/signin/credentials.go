@@ -145,9 +145,6 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !several(c.Way) {
 			c.Id = old.Id
 		}
-		if f := wayBack(tx); f != nil && c.Way.Leads() && oldestName(tx) == nil {
-			c.AddedAt = f.LeftAt // It follows the anchor without a gap, in which a password would be the anchor.
-		}
 		if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
 			c.AddedBy = tx.Caller().Device
 		}

@@ -45,7 +45,7 @@ func numberWaits(tx *entity.Tx, req *pb.KeepCredentialRequest) (bool, error) {
 	case !req.NumberLost:
 		return false, entity.Errorf(entity.Denied, "confirm your old number with a code first, or say that you have lost it")
 	}
-	return true, nil
+	return true, requireNoFollower(tx, user.Credential(tx, pb.Credential_PHONE))
 }
 
 // onlyWayLost reports whether a request replaces a lost number, without which nothing can be confirmed.

@@ -20,6 +20,9 @@ func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, err
 	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:
 		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
 	}
+	if err := requireNoFollower(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {
+		return nil, err
+	}
 	own := beginReset(tx, numberOnly(tx, req.First))
 	return &pb.AskResetResponse{ResetAt: own.ResetAt, NumberOnly: own.NumberOnly}, nil
 }

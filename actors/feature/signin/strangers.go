@@ -43,7 +43,7 @@ func dispensable(tx *entity.Tx, c *pb.Credential) bool {
 	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
-	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), wayBack(tx) != nil && same(name, c):
+	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), same(follower(tx), c):
 		return false
 	case name != nil && !with.GetWay().Leads() && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
 		return false // Without it the new name would be the anchor.

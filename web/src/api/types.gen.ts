@@ -388,8 +388,8 @@ export interface Methods {
   /** State says whether the caller is shown, and where. */
   'Nearby.State': [NearbyStateRequest, NearbyStateResponse];
   /**
-   * Find lists people around the area in which the caller is shown. Two people see each other or neither does: both
-   * must be shown, and both must allow it (SEE_NEARBY).
+   * Find lists people around the area in which the caller is shown. Both must be shown, and both must allow it
+   * (SEE_NEARBY). The list has an end, so in a crowd the caller can be in that of somebody who is not in theirs.
    */
   'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
   /** Open returns the caller's own page, and creates it if it does not exist. */
