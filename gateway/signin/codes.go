@@ -99,9 +99,8 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 		got, err = v.deliver(l, req.Language)
 	}
 	if err != nil { // The budgets stay spent: a service that answers too late may have sent it, and charges for it.
-		if !scarce {
-			v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
-		}
+		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
+		v.refund(scarce...)          // Or one number that takes no codes could use it up.
 		return nil, err
 	}
 	if c.Way == pb.Credential_PHONE {
@@ -118,14 +117,14 @@ func sentBefore(p *pb.Proved, begun *pb.BeginAttemptResponse) bool {
 
 // allow counts a code against all limits. When strangers have used up what all share, nothing is written any
 // more, and known devices have a reserve.
-// A code that is scarce counts against its name also if it cannot be delivered.
-func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce bool, err error) {
+// scarce has the reserve of urgent names, if the code is from that.
+func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce []budget, err error) {
 	if err := v.spend(v.newcomers()); err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	device, known, urgent, err := v.asker(p.Credential, ticket)
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	total := shared[len(shared)-1]
 	if err = v.spend(shared...); err != nil && known {
@@ -133,11 +132,12 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.B
 		err = v.spend(shared...)
 	}
 	if err != nil && urgent { // Unknown devices share the few codes of a name, so one account cannot use this up.
-		shared, known, scarce = []budget{total.reserve("urgent names")}, false, true
+		scarce = []budget{total.reserve("urgent names")}
+		shared, known = scarce, false
 		err = v.spend(shared...)
 	}
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	begun, err = v.begin(p.Credential.Name, p, device, known)
 	if err != nil || sentBefore(p, begun) {

@@ -500,9 +500,10 @@ func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
 	w.Set(w.tenant)
 	for i := range 20 {
 		w.stranger(10 + i).try(&pb.SendCodeRequest{To: newNumber})
+		w.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber}) // Nor does a code that was not sent count as sent.
 	}
 	w.configure(Config{})
-	w.stranger(1).code(annNumber)
+	w.stranger(1).takesBack(annNumber).list()
 }
 
 func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {
@@ -541,4 +542,14 @@ func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
 			w.stranger(1).takesBack(annNumber).inside(phone, true)
 		})
 	}
+}
+
+func TestCallingTheOwnerAStrangerMakesNoWeakCodeStrong(t *testing.T) {
+	w, phone := settled(t, annNumber)
+	laptop := w.app().signIn(annNumber)
+	_, passkey := laptop.makes(page)
+	laptop.do(passkey)
+	phone.confirms(annNumber).removes(pb.Credential_PHONE)
+	phone.adds(annMail).disowns(laptop)
+	phone.refused(&pb.ConfirmIdentityRequest{Proof: phone.code(annMail)}, entity.Denied)
 }

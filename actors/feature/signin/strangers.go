@@ -45,7 +45,7 @@ func dispensable(tx *entity.Tx, c *pb.Credential) bool {
 	switch {
 	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), same(follower(tx), c):
 		return false
-	case name != nil && !with.GetWay().Leads() && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
+	case name != nil && tooWeak(tx, &pb.Proved{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
 		return false // Without it the new name would be the anchor.
 	}
 	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return opens(other, named) })
