@@ -200,6 +200,24 @@ func TestWhatOthersWroteInAProtectedConversationStaysThere(t *testing.T) {
 	}
 }
 
+func TestACopyHasNothingThatOthersKeepAboutThePerson(t *testing.T) {
+	s := newTown(t)
+	for _, who := range []string{"vera", "xav"} {
+		do[*pb.ConnectDeviceResponse](s, who, "Devices.Connect", &pb.ConnectDeviceRequest{})
+	}
+	do[*pb.SaveContactResponse](s, "vera", "Contacts.Save", &pb.SaveContactRequest{UserId: "xav", FirstName: "Nuisance"})
+	do[*pb.ExceptPrivacyResponse](s, "vera", "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"xav"}, Rule: pb.ExceptPrivacyRequest_REFUSED})
+	do[*pb.BlockResponse](s, "vera", "Privacy.Block", &pb.BlockRequest{UserId: "xav"})
+	for who, want := range map[string]bool{"vera": true, "xav": false} {
+		all := fmt.Sprint(s.copyFor(who, ""))
+		for _, words := range []string{"Nuisance", "BlockedPerson", "PrivacyException"} {
+			if got := strings.Contains(all, words); got != want {
+				t.Errorf("the copy for %s has %s: %v, want %v", who, words, got, want)
+			}
+		}
+	}
+}
+
 // Whoever has many messages gets them in pages, each message once and in order.
 func TestManyMessagesAreInPages(t *testing.T) {
 	s := newTown(t)

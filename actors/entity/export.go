@@ -45,6 +45,9 @@ func (r *Registry) Look(rows Reader, who Caller, turn Turn, look func(v *View)) 
 // continues; nil: there are no more rows.
 func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 	e := exporting{reg: v.reg, who: v.caller, own: of == v.caller.Ref(), left: exportReads}
+	if of.Kind == pb.Kind_USER && !e.own {
+		return nil // What somebody keeps about others is their own: a name that they give, a block, a report.
+	}
 	if member := v.reg.kinds[of.Kind].Member; member != nil {
 		knows := false
 		if e.member, knows = member(v.reg.query(v.reader(), of, v.caller, v.policy), v.caller); !knows {
