@@ -278,7 +278,7 @@ func (s *street) look(who string) (all []string) {
 
 // copyFor returns the rows in somebody's copy of their data.
 func (s *street) copyFor(me entity.Caller) (all []string) {
-	places := []entity.Ref{me.Ref()}
+	places := []entity.Ref{me.Ref(), entity.User(1, ann)} // A trace may lead to her.
 	for _, id := range []uint64{s.direct, s.blocked, s.team, entity.Secret{}.DirectNumber(1, ann, me.User)} {
 		places = append(places, entity.Conversation(1, id))
 	}
