@@ -192,7 +192,7 @@ func TestMistakesAreNamedWithWhatIsAllowed(t *testing.T) {
 		{`[tenants.demo.keys]` + "\n" + `eddas = "x"`, "did you mean tenants.demo.keys.eddsa?"},
 		{`listen = "127.0.0.1:1"`, "listen is a section, not a setting; its settings are ws, tcp, http, internal, insecure"},
 		{`tenants = ["a"]`, "tenants is a section of tenants, as [tenants.demo]"},
-		{`tenants.demo = "dev"`, "tenants.demo is a section, not a setting; its settings are profile, policy, accounts, sign_in, audience, keys, terms, run_by, webhook, scanner"},
+		{`tenants.demo = "dev"`, "tenants.demo is a section, not a setting; its settings are profile, policy, accounts, sign_in, audience, keys, terms, areas, run_by, webhook, scanner"},
 		{`data_dir = 5`, "data_dir is 5; it must be text in quotes"},
 		{`data_dir = ""`, "data_dir is empty"},
 		{`max_connections = 1.5`, "max_connections is 1.5; it must be a whole number"},
