@@ -62,3 +62,6 @@ func Waits(v entity.Viewer, device *pb.KnownDevice) bool {
 	left := time.UnixMilli(device.GetTrustedAt()).Sub(v.Now())
 	return left > 0 && left <= LongestWait
 }
+
+// Instant returns a time in Unix milliseconds as a refusal says it.
+func Instant(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }

@@ -486,11 +486,12 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 		if err != nil {
 			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
-		areas, err := readAreas(t.Areas)
-		if err != nil {
-			return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
+		if t.Areas != "" { // The map that is built in is read when somebody first shows themselves.
+			if t.Policy.Areas, err = readAreas(t.Areas); err != nil {
+				return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
+			}
 		}
-		t.Policy.Terms, t.Policy.RunBy, t.Policy.Areas = terms, t.RunBy, areas
+		t.Policy.Terms, t.Policy.RunBy = terms, t.RunBy
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

@@ -49,7 +49,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := againAt(tx, last); again != 0 {
-		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", instant(again))
+		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.Instant(again))
 	}
 	from := tx.Latest().Add(exportDelay.Of(tx))
 	if exportDelay.Of(tx) == 0 {
@@ -128,7 +128,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 		case times == nil:
 			return nil, entity.Errorf(entity.NotFound, "there is no copy to download; ask for one with Accounts.Export")
 		case tx.Now().UnixMilli() < times.From:
-			return nil, entity.Errorf(entity.Conflict, "the copy can be downloaded from %s on", instant(times.From))
+			return nil, entity.Errorf(entity.Conflict, "the copy can be downloaded from %s on", user.Instant(times.From))
 		}
 	}
 	if !req.Silent {
@@ -136,6 +136,3 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 	}
 	return &pb.TakeExportResponse{}, nil
 }
-
-// instant formats Unix milliseconds for an error.
-func instant(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }

@@ -64,8 +64,10 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 	}
 	account, _ := user.Accounts.Get(v)
 	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}
-	own, _ := user.Credentials.Get(v)
-	resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
+	if v.Caller().Ref() == v.Self() { // Only their scheduled messages need it, so a mention does not read this row.
+		own, _ := user.Credentials.Get(v)
+		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
+	}
 	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
 	return resp, nil
 }

@@ -121,7 +121,7 @@ func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
 // requireNoFollower returns an error if a credential has to stay, except for a server key.
 func requireNoFollower(v entity.Viewer, c *pb.Credential) error {
 	if c != nil && same(follower(v), c) && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", moment(wayBack(v).Until))
+		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.Instant(wayBack(v).Until))
 	}
 	return nil
 }

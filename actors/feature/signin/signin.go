@@ -76,8 +76,6 @@ func within(v entity.Viewer, at int64, span time.Duration) bool {
 	return ago >= 0 && ago < span
 }
 
-func moment(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }
-
 // log never ends a page between entries of the same time, so the time is its cursor.
 func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, error) {
 	if err := user.RequireSelf(v); err != nil {

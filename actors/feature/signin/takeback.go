@@ -124,7 +124,7 @@ func forgetTakeBack(tx *entity.Tx) {
 // requireNoTakeBack returns an error while the account is being taken back, except for a server key.
 func requireNoTakeBack(v entity.Viewer) error {
 	if row, ok := takeBacks.Get(v); ok && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", moment(row.At))
+		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", user.Instant(row.At))
 	}
 	return nil
 }

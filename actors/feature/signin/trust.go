@@ -140,7 +140,7 @@ func requireTrusted(v entity.Viewer) error {
 		return err
 	}
 	if device, _ := known.Get(v, thisDevice(v)); user.Waits(v, device) {
-		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", moment(device.TrustedAt))
+		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", user.Instant(device.TrustedAt))
 	}
 	return nil
 }
