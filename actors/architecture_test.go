@@ -60,6 +60,7 @@ var imports = map[string]string{
 	"gateway/monitor":             "actors/entity gateway/keyfile",
 	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/outbound gateway/signin",
 	"gateway/client":              "actors/entity actors/pb gateway/wire",
+	"gateway/client/phone":        "geo",
 	"gateway/certs":               "gateway/keyfile",
 	"gateway/keyfile":             "",
 	"gateway/tlsloop":             "",

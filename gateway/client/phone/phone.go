@@ -1,0 +1,159 @@
+// Package phone is what an app does to meet other phones over Bluetooth: it greets them, sees them again five minutes
+// later, and keeps the word for Encounters.Report. The radio is an interface, so that phones can be simulated.
+package phone
+
+import (
+	"bytes"
+	"crypto/ecdh"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"time"
+
+	"kith/geo/meeting"
+)
+
+const (
+	// Stay is how long two phones must be together. People who only pass each other have not met.
+	Stay = 5 * time.Minute
+	// Weakest is the signal, in dBm, below which a phone is too far away or behind a wall.
+	Weakest = -80
+
+	// patience is how long a phone waits to see another one again. By then that has another radio address.
+	patience = 20 * time.Minute
+	// maxGreeted bounds the phones that one waits for, in a crowd or beside somebody who makes up addresses.
+	maxGreeted = 200
+
+	keyBytes, helloBytes, proofBytes = 32, 32 + 4, meeting.WordBytes / 2
+)
+
+// A Radio is the one characteristic of the Bluetooth service of another phone, for one connection.
+type Radio interface {
+	// Exchange writes to it, and reads the answer.
+	Exchange(written []byte) (read []byte, err error)
+}
+
+// A Sighting is another phone as this one's radio reports it.
+type Sighting struct {
+	Address string // which that phone's system changes from time to time
+	Signal  int    // in dBm
+	At      time.Time
+}
+
+// A Phone is the side of an app that meets other phones. One connection serves both: one Sees, the other Answers.
+// The zero value has met nobody. It must not be used concurrently.
+type Phone struct {
+	greeted map[string]*greeting // by radio address
+	kept    map[meeting.Part][]meeting.Word
+	counted map[meeting.Part]int // also the words that were reported
+}
+
+// A greeting is a word that counts once the other phone is seen again.
+type greeting struct {
+	at          time.Time
+	part        meeting.Part
+	word, again meeting.Word
+	done        bool
+}
+
+// Sees greets another phone, or asks whether it is still there. It does nothing if neither is due.
+func (p *Phone) Sees(s Sighting, other Radio) error {
+	switch g := p.known(s); {
+	case s.Signal < Weakest:
+	case g == nil && len(p.greeted) < maxGreeted:
+		key, part := newKey(), meeting.PartOf(s.At)
+		theirs, err := other.Exchange(binary.BigEndian.AppendUint32(key.PublicKey().Bytes(), uint32(part)))
+		if err != nil {
+			return err
+		}
+		return p.greet(s, key, theirs, part)
+	case g.due(s):
+		proof, err := other.Exchange(g.again[:proofBytes])
+		if err != nil {
+			return err
+		}
+		if !bytes.Equal(proof, g.again[proofBytes:]) {
+			return errStranger
+		}
+		p.keep(g)
+	}
+	return nil
+}
+
+var errStranger = errors.New("this is not the phone that was greeted five minutes ago")
+
+// Answers returns what a phone reads that has connected to this one and written something.
+func (p *Phone) Answers(s Sighting, written []byte) ([]byte, error) {
+	switch g := p.known(s); {
+	case s.Signal < Weakest:
+		return nil, errors.New("the other phone is too far away")
+	case len(written) == helloBytes && len(p.greeted) < maxGreeted:
+		key, part := newKey(), meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
+		if own := meeting.PartOf(s.At); part != own && part != own-1 && part != own+1 {
+			return nil, errors.New("one of the two clocks is wrong by more than six hours")
+		}
+		return key.PublicKey().Bytes(), p.greet(s, key, written[:keyBytes], part)
+	case g.due(s) && bytes.Equal(written, g.again[:proofBytes]):
+		p.keep(g)
+		return g.again[proofBytes:], nil
+	}
+	return nil, errStranger
+}
+
+// Words returns what the phone has to report, and forgets it. An app reports within a day.
+func (p *Phone) Words() map[meeting.Part][]meeting.Word {
+	kept := p.kept
+	p.kept = nil
+	return kept
+}
+
+// known forgets old greetings, and returns that of a phone, or nil.
+func (p *Phone) known(s Sighting) *greeting {
+	maps.DeleteFunc(p.greeted, func(_ string, g *greeting) bool { return s.At.Sub(g.at).Abs() > patience })
+	return p.greeted[s.Address]
+}
+
+func (g *greeting) due(s Sighting) bool { return g != nil && !g.done && s.At.Sub(g.at) >= Stay }
+
+func newKey() *ecdh.PrivateKey {
+	key, _ := ecdh.X25519().GenerateKey(rand.Reader) // Random numbers never fail.
+	return key
+}
+
+func (p *Phone) greet(s Sighting, key *ecdh.PrivateKey, theirs []byte, part meeting.Part) error {
+	word, again, err := meeting.Agree(key, theirs, part)
+	if err != nil {
+		return err
+	}
+	if p.greeted == nil {
+		p.greeted = map[string]*greeting{}
+	}
+	p.greeted[s.Address] = &greeting{at: s.At, part: part, word: word, again: again}
+	return nil
+}
+
+func (p *Phone) keep(g *greeting) {
+	if p.kept == nil {
+		p.kept = map[meeting.Part][]meeting.Word{}
+	}
+	if p.counted == nil {
+		p.counted = map[meeting.Part]int{}
+	}
+	maps.DeleteFunc(p.counted, func(part meeting.Part, _ int) bool { return part+2 < g.part })
+	if g.done = true; p.counted[g.part] < meeting.MaxWords {
+		p.counted[g.part]++
+		p.kept[g.part] = append(p.kept[g.part], g.word)
+	}
+}
+
+// Air returns the radio of a phone as another one reaches it in a simulation. by is how it sees that other one.
+func Air(p *Phone, by Sighting) Radio { return air{p, by} }
+
+type air struct {
+	*Phone
+	by Sighting
+}
+
+// Exchange implements Radio.
+func (a air) Exchange(written []byte) ([]byte, error) { return a.Answers(a.by, written) }
