@@ -34,6 +34,8 @@ type Policy struct {
 	// Areas is the operator's *geo.Map; nil: the one that is built in. The kernel does not import that package, so
 	// that its clients need no C compiler.
 	Areas any
+	// ClockSpeed is how much faster than real time the clock of a development server runs; 0: it does not.
+	ClockSpeed uint16
 
 	values [maxPolicyKeys]int64 // by the number of a key
 }

@@ -35,6 +35,9 @@ func Conversation(t Tenant, id uint64) Ref { return Ref{t, pb.Kind_CONVERSATION,
 // Cell returns the Ref of a district of the map.
 func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district} }
 
+// Meeting returns the Ref of a meeting point.
+func Meeting(t Tenant, point uint64) Ref { return Ref{t, pb.Kind_MEETING, point} }
+
 // Outside reports whether the Ref is no entity, but a follower or another server.
 func (r Ref) Outside() bool { return r.Kind == pb.Kind_OUTSIDE }
 

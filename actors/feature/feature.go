@@ -2,6 +2,7 @@ package feature
 
 import (
 	"kith/actors/entity"
+	"kith/actors/feature/accessories"
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
 	"kith/actors/feature/backend"
@@ -11,6 +12,7 @@ import (
 	"kith/actors/feature/devices"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
+	"kith/actors/feature/encounters"
 	"kith/actors/feature/files"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
@@ -67,5 +69,7 @@ var All = []entity.Feature{
 	timers.Feature,
 	modes.Feature,
 	accounts.Feature,
+	accessories.Feature,
+	encounters.Feature,
 	nearby.Feature,
 }

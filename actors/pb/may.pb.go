@@ -40,8 +40,8 @@ const (
 	Act_SEE_FOLLOWS    Act = 9  // Who follows them, whom they follow, and how many these are.
 	Act_SEE_BIO        Act = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
 	Act_SEE_NUMBER     Act = 11 // The phone number, if they have put it into their profile.
-	// The area in which they are, while they show themselves to people nearby. Of acquaintances, only those with a direct
-	// conversation count. Whom they leave out, they do not see either.
+	// The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
+	// those with a direct conversation count. Whom they leave out, they do not see either.
 	Act_SEE_NEARBY Act = 12
 )
 
@@ -175,6 +175,7 @@ const (
 	Reason_EXCEPTION          Reason = 3 // The person has made an exception for them.
 	Reason_RULE               Reason = 4 // The audience that the person has chosen, or the default.
 	Reason_MINOR              Reason = 5 // The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them.
+	Reason_WAVED              Reason = 6 // The two have met, and both have waved.
 )
 
 // Enum value maps for Reason.
@@ -186,6 +187,7 @@ var (
 		3: "EXCEPTION",
 		4: "RULE",
 		5: "MINOR",
+		6: "WAVED",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
@@ -194,6 +196,7 @@ var (
 		"EXCEPTION":          3,
 		"RULE":               4,
 		"MINOR":              5,
+		"WAVED":              6,
 	}
 )
 
@@ -546,6 +549,59 @@ func (x *SavedContact) GetNewcomer() bool {
 	return false
 }
 
+// A MutualWave is somebody whom the user has met, after both have waved. They may write to the user.
+type MutualWave struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // When they have met, in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MutualWave) Reset() {
+	*x = MutualWave{}
+	mi := &file_actors_user_may_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MutualWave) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MutualWave) ProtoMessage() {}
+
+func (x *MutualWave) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_user_may_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MutualWave.ProtoReflect.Descriptor instead.
+func (*MutualWave) Descriptor() ([]byte, []int) {
+	return file_actors_user_may_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *MutualWave) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *MutualWave) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 var File_actors_user_may_proto protoreflect.FileDescriptor
 
 const file_actors_user_may_proto_rawDesc = "" +
@@ -575,7 +631,12 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
-	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01*\xd5\x01\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01\"\xa2\x01\n" +
+	"\n" +
+	"MutualWave\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:k\x9a\xb5\x18g\b\xcd\x02\x1a9to let two people write to each other who have both waved*\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at*\xd5\x01\n" +
 	"\x03Act\x12\x13\n" +
 	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -605,14 +666,15 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\bCONTACTS\x10\x03\x12\v\n" +
 	"\aFRIENDS\x10\x04\x12\n" +
 	"\n" +
-	"\x06NOBODY\x10\x05*[\n" +
+	"\x06NOBODY\x10\x05*f\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SELF\x10\x01\x12\v\n" +
 	"\aBLOCKED\x10\x02\x12\r\n" +
 	"\tEXCEPTION\x10\x03\x12\b\n" +
 	"\x04RULE\x10\x04\x12\t\n" +
-	"\x05MINOR\x10\x05B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05MINOR\x10\x05\x12\t\n" +
+	"\x05WAVED\x10\x06B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_may_proto_rawDescOnce sync.Once
@@ -627,7 +689,7 @@ func file_actors_user_may_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_user_may_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_user_may_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_user_may_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_actors_user_may_proto_goTypes = []any{
 	(Act)(0),                 // 0: kith.v1.Act
 	(Audience)(0),            // 1: kith.v1.Audience
@@ -637,6 +699,7 @@ var file_actors_user_may_proto_goTypes = []any{
 	(*BlockedPerson)(nil),    // 5: kith.v1.BlockedPerson
 	(*Friend)(nil),           // 6: kith.v1.Friend
 	(*SavedContact)(nil),     // 7: kith.v1.SavedContact
+	(*MutualWave)(nil),       // 8: kith.v1.MutualWave
 }
 var file_actors_user_may_proto_depIdxs = []int32{
 	1, // 0: kith.v1.PrivacyRule.audience:type_name -> kith.v1.Audience
@@ -659,7 +722,7 @@ func file_actors_user_may_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_user_may_proto_rawDesc), len(file_actors_user_may_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

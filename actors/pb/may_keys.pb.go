@@ -104,3 +104,22 @@ func (SavedContactKey) TakeFrom(b Key) (k SavedContactKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
+
+// MutualWaveKey is the key of a row of MutualWave.
+type MutualWaveKey struct {
+	User uint64
+}
+
+// Row says which rows have such keys.
+func (MutualWaveKey) Row() *MutualWave { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k MutualWaveKey) AppendTo(b Key) Key {
+	return b.U64(k.User)
+}
+
+// TakeFrom splits off a leading key.
+func (MutualWaveKey) TakeFrom(b Key) (k MutualWaveKey, rest Key) {
+	k.User, b = b.TakeU64()
+	return k, b
+}

@@ -1288,6 +1288,7 @@ type MessageLimitsResponse struct {
 	RevokeDirectByEither bool                   `protobuf:"varint,4,opt,name=revoke_direct_by_either,json=revokeDirectByEither,proto3" json:"revoke_direct_by_either,omitempty"` // People can also revoke the other person's messages.
 	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Directs.Clear is allowed.
 	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's time, by which it decides, in Unix milliseconds.
+	ClockSpeed           uint32                 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`                                   // Above 1: it runs so much faster than real time (kith dev --clock).
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1360,6 +1361,13 @@ func (x *MessageLimitsResponse) GetClearDirect() bool {
 func (x *MessageLimitsResponse) GetNow() int64 {
 	if x != nil {
 		return x.Now
+	}
+	return 0
+}
+
+func (x *MessageLimitsResponse) GetClockSpeed() uint32 {
+	if x != nil {
+		return x.ClockSpeed
 	}
 	return 0
 }
@@ -3375,14 +3383,16 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
-	"\x14MessageLimitsRequest\"\xee\x01\n" +
+	"\x14MessageLimitsRequest\"\x8f\x02\n" +
 	"\x15MessageLimitsResponse\x12\x17\n" +
 	"\aedit_ms\x18\x01 \x01(\x03R\x06editMs\x12(\n" +
 	"\x10revoke_direct_ms\x18\x02 \x01(\x03R\x0erevokeDirectMs\x12&\n" +
 	"\x0frevoke_group_ms\x18\x03 \x01(\x03R\rrevokeGroupMs\x125\n" +
 	"\x17revoke_direct_by_either\x18\x04 \x01(\bR\x14revokeDirectByEither\x12!\n" +
 	"\fclear_direct\x18\x05 \x01(\bR\vclearDirect\x12\x10\n" +
-	"\x03now\x18\x06 \x01(\x03R\x03now\"k\n" +
+	"\x03now\x18\x06 \x01(\x03R\x03now\x12\x1f\n" +
+	"\vclock_speed\x18\a \x01(\rR\n" +
+	"clockSpeed\"k\n" +
 	"\rDeleteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +

@@ -494,6 +494,7 @@ func (m *MessageLimitsResponse) CloneVT() *MessageLimitsResponse {
 	r.RevokeDirectByEither = m.RevokeDirectByEither
 	r.ClearDirect = m.ClearDirect
 	r.Now = m.Now
+	r.ClockSpeed = m.ClockSpeed
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2392,6 +2393,11 @@ func (m *MessageLimitsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ClockSpeed != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ClockSpeed))
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.Now != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Now))
@@ -4689,6 +4695,9 @@ func (m *MessageLimitsResponse) SizeVT() (n int) {
 	}
 	if m.Now != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Now))
+	}
+	if m.ClockSpeed != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ClockSpeed))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8080,6 +8089,25 @@ func (m *MessageLimitsResponse) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Now |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ClockSpeed", wireType)
+			}
+			m.ClockSpeed = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ClockSpeed |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

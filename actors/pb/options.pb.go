@@ -37,6 +37,8 @@ const (
 	Kind_NAME Kind = 4
 	// A district of the map, which knows who is shown there.
 	Kind_CELL Kind = 5
+	// A meeting point, at which the words of phones that have met wait for each other.
+	Kind_MEETING Kind = 6
 )
 
 // Enum value maps for Kind.
@@ -48,6 +50,7 @@ var (
 		3: "OUTSIDE",
 		4: "NAME",
 		5: "CELL",
+		6: "MEETING",
 	}
 	Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -56,6 +59,7 @@ var (
 		"OUTSIDE":          3,
 		"NAME":             4,
 		"CELL":             5,
+		"MEETING":          6,
 	}
 )
 
@@ -961,14 +965,15 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\vWITH_ENTITY\x10\x01\x12\x10\n" +
 	"\fWITH_MESSAGE\x10\x02\x12\x0e\n" +
 	"\n" +
-	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05*Y\n" +
+	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05*f\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04USER\x10\x01\x12\x10\n" +
 	"\fCONVERSATION\x10\x02\x12\v\n" +
 	"\aOUTSIDE\x10\x03\x12\b\n" +
 	"\x04NAME\x10\x04\x12\b\n" +
-	"\x04CELL\x10\x05*C\n" +
+	"\x04CELL\x10\x05\x12\v\n" +
+	"\aMEETING\x10\x06*C\n" +
 	"\x05Class\x12\x15\n" +
 	"\x11CLASS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aHISTORY\x10\x01\x12\n" +

@@ -34,6 +34,7 @@ type driver struct {
 	by      entity.Ref     // who makes the next call
 	planned []*entity.Call // the next calls, sometimes with others in between; nil: see pause
 	item    uint64         // the scheduled message that the next call refers to; 0: any
+	greets  bool           // phones have met, and the story goes on
 
 	features []entity.Feature
 	trial    entity.Trial // of the feature whose method is called next
@@ -63,6 +64,7 @@ func (d *driver) next() *entity.Call {
 		plan func()
 	}{
 		{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}, {400, d.rename}, {200, d.spurn},
+		{120, d.cross}, {4, d.greet}, {200, d.relabel},
 		{100, d.stroll}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {

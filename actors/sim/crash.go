@@ -192,6 +192,7 @@ func (d *driver) end() {
 	d.comparePages()
 	d.compareNames()
 	d.compareDistricts()
+	d.compareMeetings()
 	d.compareFiles()
 	d.verify()
 	if err := w.crash(false); err != nil {

@@ -86,6 +86,9 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
 	d.submit(who, "Logins.Keep", &pb.KeepCredentialRequest{Proved: &pb.Proved{Credential: &pb.Credential{Way: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
+	d.submit(who, "Accessories.Pair", &pb.PairAccessoryRequest{Fingerprint: []byte(canary + canary), Name: canary})
+	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
+	d.submit(who, "Encounters.Report", &pb.ReportMeetingsRequest{Part: d.partNow(), Words: [][]byte{[]byte(canary + canary)}})
 	for _, other := range people {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
 		them := entity.Caller{Tenant: who.Tenant, User: other, Number: entity.UserNumber(who.Tenant, other), Device: who.Device}

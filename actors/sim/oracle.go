@@ -27,6 +27,7 @@ type oracle struct {
 	readableAt int
 
 	hidden map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
+	deeds  map[deed]bool
 }
 
 // A talk is what the oracle knows about one conversation.
@@ -79,8 +80,8 @@ type saying struct {
 
 func newOracle(w *world) *oracle {
 	return &oracle{
-		hidden: map[entity.Ref]bool{},
-		w:      w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
+		hidden: map[entity.Ref]bool{}, deeds: map[deed]bool{},
+		w: w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[sharer]bool{},
 		blocked: map[entity.Ref]map[string]bool{},
 	}
@@ -265,6 +266,8 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 		return func() { o.talk(c.To).thinks(c.Caller.User, req, reply.(*pb.ReactResponse).Seq) }
 	case *pb.ShowNearbyRequest, *pb.MoveNearbyRequest, *pb.HideNearbyRequest:
 		return func() { o.strolled(c, reply) }
+	case *pb.ReportMeetingsRequest, *pb.WaveRequest:
+		return func() { o.crossed(c) }
 	case *pb.PinRequest:
 		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
@@ -355,6 +358,8 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongScheduled(c, reply)
 	case *pb.FindNearbyResponse:
 		problem = o.wrongNearby(c, reply)
+	case *pb.ListEncountersResponse:
+		problem = o.wrongMet(c, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
 	}

@@ -77,6 +77,7 @@ func tenants() map[string]*entity.Policy {
 		p.Terms = &entity.Terms{{Number: 1, Texts: []entity.TermsText{{Language: "en", Text: "We store messages."}}}}
 		all[name] = &p
 	}
+	entity.PolicyKeyOf("encounters").Set(all["east"], true)
 	entity.PolicyKeyOf("checked").Set(all["west"], true)
 	entity.PolicyKeyOf("scanned").Set(all["west"], true)
 	entity.PolicyKeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)

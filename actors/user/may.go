@@ -6,13 +6,14 @@ import (
 )
 
 // The tables of the people whom a user knows, and of what the user allows them. The features
-// privacy, friends and contacts write them.
+// privacy, friends, contacts and encounters write them.
 var (
 	Rules      = entity.TableBy[pb.PrivacyRuleKey]()
 	Exceptions = entity.TableBy[pb.PrivacyExceptionKey]()
 	Blocked    = entity.TableBy[pb.BlockedPersonKey]()
 	Friends    = entity.TableBy[pb.FriendKey]()
 	Contacts   = entity.TableBy[pb.SavedContactKey]()
+	Waves      = entity.TableBy[pb.MutualWaveKey]()
 )
 
 var strangersAsk = entity.NewSwitch("strangers_ask", true, entity.Setting[bool]{
@@ -47,7 +48,7 @@ type Decision struct {
 // is the only place where that is decided, so all features must call it. It judges people who
 // come new: what already exists between two people is changed only by a block.
 //
-// It reads three to nine rows, see BenchmarkMay.
+// It reads three to ten rows, see BenchmarkMay.
 func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	rule := ruleFor(v, act)
 	audience, reason := audienceOf(v, act, rule)
@@ -69,7 +70,26 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	if likePicture(act, rule) {
 		return May(v, other, pb.Act_SEE_PROFILE)
 	}
-	return Decision{belongs(v, other, audience), reason, audience, 0}
+	allowed := belongs(v, other, audience)
+	if !allowed && wavedIn(v, other.Caller, act) {
+		return Decision{true, pb.Reason_WAVED, audience, 0}
+	}
+	return Decision{allowed, reason, audience, 0}
+}
+
+// wavedIn reports whether the user and somebody have waved at each other, and that allows an act.
+func wavedIn(v entity.Viewer, other entity.Caller, act pb.Act) bool {
+	if act != pb.Act_SEND_MESSAGE {
+		return false
+	}
+	w, ok := Waves.Get(v, pb.MutualWaveKey{User: other.Number})
+	return ok && w.UserId == other.User && !Minor(v)
+}
+
+// MayKnowWhere reports whether somebody may learn that the user is nearby, or has met them.
+func MayKnowWhere(v *entity.View, other entity.Caller) bool {
+	acquainted := AudienceOf(v, pb.Act_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
+	return May(v, Other{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
 }
 
 // hasPosed reports whether the user is a minor to whom somebody has posed as one. Then nothing lets them

@@ -207,6 +207,7 @@ func limits(v *entity.View, _ *pb.MessageLimitsRequest) (*pb.MessageLimitsRespon
 		RevokeDirectByEither: conversation.RevokeDirectByEither.Of(v),
 		ClearDirect:          conversation.Clearable(v.Policy()),
 		Now:                  v.Now().UnixMilli(),
+		ClockSpeed:           uint32(v.Policy().ClockSpeed),
 	}, nil
 }
 

@@ -6,6 +6,14 @@
 
 /** Request and response of each method. */
 export interface Methods {
+  /** Pair adds an accessory, or returns the one that has this fingerprint. */
+  'Accessories.Pair': [PairAccessoryRequest, PairAccessoryResponse];
+  /** Rename gives an accessory another name. */
+  'Accessories.Rename': [RenameAccessoryRequest, RenameAccessoryResponse];
+  /** Unpair deletes an accessory with its fingerprint. The log keeps its name. */
+  'Accessories.Unpair': [UnpairAccessoryRequest, UnpairAccessoryResponse];
+  /** List returns the caller's accessories, and what was done with them. */
+  'Accessories.List': [ListAccessoriesRequest, ListAccessoriesResponse];
   /** Export asks for a copy. While there is one, it changes nothing. */
   'Accounts.Export': [ExportRequest, ExportResponse];
   /** Exported returns the copy that the caller has asked for. */
@@ -228,6 +236,23 @@ export interface Methods {
    * any time: see `clear_direct` in Messages.Limits.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
+  /**
+   * Report says the words that the caller's phone has kept in one part of a day. The reply is the same whether
+   * somebody else has said them or not. It does no harm to say a word again.
+   */
+  'Encounters.Report': [ReportMeetingsRequest, ReportMeetingsResponse];
+  /**
+   * List returns whom the caller has met. Both must still allow it (SEE_NEARBY). People hear of each other one to six hours
+   * after the part has ended and both have reported, at most once a week, and not if they meet on most days without being friends.
+   */
+  'Encounters.List': [ListEncountersRequest, ListEncountersResponse];
+  /**
+   * Wave says that the caller would like to talk. The other person only hears of it if they wave, too. Then each can write
+   * to the other without a request.
+   */
+  'Encounters.Wave': [WaveRequest, WaveResponse];
+  /** Forget takes an encounter from the lists of both. */
+  'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
   /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
   'Files.Begin': [BeginFileRequest, BeginFileResponse];
   /** List returns the caller's own files, the latest first, and how much space they have. */
@@ -586,6 +611,7 @@ export interface Methods {
 
 /** Queries change nothing. All other methods are commands: their requests have a request_id. */
 export type Query =
+  | 'Accessories.List'
   | 'Accounts.Exported'
   | 'Accounts.Deletion'
   | 'Accounts.Get'
@@ -607,6 +633,7 @@ export type Query =
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
+  | 'Encounters.List'
   | 'Files.List'
   | 'Files.Shared'
   | 'Files.Openable'
@@ -648,6 +675,7 @@ export type Command = Exclude<keyof Methods, Query>;
 /** The body of each type of event. */
 export interface Events {
   BecameLarge: BecameLarge;
+  AccessoriesChanged: AccessoriesChanged;
   ExportAsked: ExportAsked;
   ExportStopped: ExportStopped;
   ExportTaken: ExportTaken;
@@ -682,6 +710,7 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
+  EncountersChanged: EncountersChanged;
   FileHeld: FileHeld;
   ObjectDiscarded: ObjectDiscarded;
   FriendChanged: FriendChanged;
@@ -817,6 +846,67 @@ export interface Permissions {
   change_info?: Role;
   /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
   pin?: Role;
+}
+
+export interface PairAccessoryRequest {
+  /** 16 to 64 bytes: a hash of its certificate or serial number. A radio address is too short, on purpose. */
+  fingerprint?: string;
+  name?: string;
+}
+
+export interface PairAccessoryResponse {
+  id?: number;
+}
+
+export interface RenameAccessoryRequest {
+  request_id?: string;
+  id?: number;
+  name?: string;
+}
+
+export type RenameAccessoryResponse = Record<string, never>;
+
+export interface UnpairAccessoryRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type UnpairAccessoryResponse = Record<string, never>;
+
+export type ListAccessoriesRequest = Record<string, never>;
+
+export interface ListAccessoriesResponse {
+  /** The oldest first. */
+  accessories?: Accessory[];
+  /** The newest first. */
+  log?: AccessoryEntry[];
+}
+
+/** AccessoriesChanged says that Accessories.List has another answer. */
+export type AccessoriesChanged = Record<string, never>;
+
+/** An Accessory is paired with a phone of the user. */
+export interface Accessory {
+  id?: number;
+  fingerprint?: string;
+  name?: string;
+  /** When it was paired, in Unix milliseconds. */
+  at?: number;
+}
+
+export type AccessoryEntryWhat =
+  | 'WHAT_UNSPECIFIED'
+  | 'PAIRED'
+  | 'RENAMED'
+  | 'UNPAIRED';
+
+/** An AccessoryEntry says what was done with an accessory. */
+export interface AccessoryEntry {
+  what?: AccessoryEntryWhat;
+  /** That it had afterwards. */
+  name?: string;
+  /** Unix milliseconds. */
+  at?: number;
 }
 
 export interface ExportRequest {
@@ -1296,8 +1386,8 @@ export type Act =
   /** The phone number, if they have put it into their profile. */
   | 'SEE_NUMBER'
   /**
-   * The area in which they are, while they show themselves to people nearby. Of acquaintances, only those with a direct
-   * conversation count. Whom they leave out, they do not see either.
+   * The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
+   * those with a direct conversation count. Whom they leave out, they do not see either.
    */
   | 'SEE_NEARBY';
 
@@ -1325,7 +1415,9 @@ export type Reason =
   /** The audience that the person has chosen, or the default. */
   | 'RULE'
   /** The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them. */
-  | 'MINOR';
+  | 'MINOR'
+  /** The two have met, and both have waved. */
+  | 'WAVED';
 
 /** A PrivacyException allows or refuses an act to one person, whatever the audience is. */
 export interface PrivacyException {
@@ -1624,6 +1716,8 @@ export interface MessageLimitsResponse {
   clear_direct?: boolean;
   /** The server's time, by which it decides, in Unix milliseconds. */
   now?: number;
+  /** Above 1: it runs so much faster than real time (kith dev --clock). */
+  clock_speed?: number;
 }
 
 export interface DeleteRequest {
@@ -2441,6 +2535,58 @@ export interface ClearDirectResponse {
 export interface DirectOpened {
   user_ids?: string[];
 }
+
+export interface ReportMeetingsRequest {
+  /** Six hours: Unix seconds / 21,600. */
+  part?: number;
+  /** 16 bytes each. */
+  words?: string[];
+}
+
+export type ReportMeetingsResponse = Record<string, never>;
+
+export interface ListEncountersRequest {
+  cursor?: string;
+}
+
+export interface ListEncountersResponse {
+  /** The caller can turn encounters on: this server has them, and they are no minor. */
+  offered?: boolean;
+  on?: boolean;
+  /** In no order that means anything. */
+  people?: MetPerson[];
+  /** Of the next page; empty: there is none. */
+  cursor?: string;
+}
+
+export interface MetPerson {
+  user_id?: string;
+  /** In which they have met. Where that was, only the caller's phone can remember. */
+  part?: number;
+  /** The caller has. */
+  waved?: boolean;
+  /** The other person has, too. */
+  both?: boolean;
+}
+
+export interface WaveRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export interface WaveResponse {
+  both?: boolean;
+}
+
+export interface ForgetEncounterRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type ForgetEncounterResponse = Record<string, never>;
+
+/** EncountersChanged says that Encounters.List has another answer. It does not say who, because events stay. */
+export type EncountersChanged = Record<string, never>;
 
 export interface BeginFileRequest {
   request_id?: string;

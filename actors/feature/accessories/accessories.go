@@ -1,0 +1,129 @@
+// Package accessories keeps the list of what a person has paired with their phone, and a log of its changes.
+package accessories
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is accessories.
+var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
+	entity.Command(pair),
+	entity.Command(rename),
+	entity.Command(unpair),
+	entity.Query(list),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"fingerprint": {"0123456789abcdef", "fedcba9876543210"}},
+}}
+
+var (
+	maxPaired = entity.NewCount("accessories", 20, entity.Setting[int]{Unit: "accessories", Least: 1, Most: 100,
+		About: "bounds the accessories that somebody has paired."})
+	// This key is used by the table AccessoryEntry.
+	_ = entity.NewSpan("accessory_log_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 365 * day,
+		About: "is how long people can see what was done with their accessories."})
+)
+
+const (
+	day = 24 * time.Hour
+	// A fingerprint is a hash. The six bytes of a radio address would let whoever has the store follow the accessory.
+	leastFingerprintBytes, mostFingerprintBytes = 16, 64
+	// maxNameRunes fits a line on a phone.
+	maxNameRunes = 40
+	// maxEntries bounds the log, so that it fits into one reply. The oldest entry makes room.
+	maxEntries = 100
+)
+
+var (
+	paired  = entity.TableBy[pb.AccessoryKey]()
+	entries = entity.TableBy[pb.AccessoryEntryKey]()
+)
+
+func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryResponse, error) {
+	if err := cmp.Or(user.Claim(tx, tx.Caller().User), validateName(req.Name)); err != nil {
+		return nil, err
+	}
+	if n := len(req.Fingerprint); n < leastFingerprintBytes || n > mostFingerprintBytes {
+		return nil, entity.Errorf(entity.Invalid, "fingerprint must be a hash of %d to %d bytes", leastFingerprintBytes, mostFingerprintBytes)
+	}
+	count := 0
+	for _, a := range paired.Scan(tx, nil) {
+		if count++; bytes.Equal(a.Fingerprint, req.Fingerprint) {
+			return &pb.PairAccessoryResponse{Id: a.Id}, nil
+		}
+	}
+	if most := maxPaired.Of(tx); count >= most {
+		return nil, entity.Errorf(entity.TooLarge, "you can pair at most %d accessories; unpair one first", most)
+	}
+	id := note(tx, pb.AccessoryEntry_PAIRED, req.Name)
+	paired.Put(tx, pb.AccessoryKey{Id: id}, &pb.Accessory{Id: id, Fingerprint: req.Fingerprint, Name: req.Name, At: tx.Now().UnixMilli()})
+	return &pb.PairAccessoryResponse{Id: id}, nil
+}
+
+func validateName(name string) error {
+	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, user.Steers) {
+		return entity.Errorf(entity.Invalid, "the name of an accessory must be one line of 1 to %d characters", maxNameRunes)
+	}
+	return nil
+}
+
+// note emits the event and writes the log. It returns a number that the user has never had.
+func note(tx *entity.Tx, what pb.AccessoryEntry_What, name string) uint64 {
+	seq, room := tx.Emit(&pb.AccessoriesChanged{}), maxEntries
+	entries.Put(tx, pb.AccessoryEntryKey{Id: seq}, &pb.AccessoryEntry{What: what, Name: name, At: tx.Now().UnixMilli()})
+	for key := range entries.ScanBefore(tx, pb.AccessoryEntryKey{Id: seq}) {
+		if room--; room <= 0 {
+			entries.Delete(tx, key)
+		}
+	}
+	return seq
+}
+
+func rename(tx *entity.Tx, req *pb.RenameAccessoryRequest) (*pb.RenameAccessoryResponse, error) {
+	if err := cmp.Or(user.RequireSelf(tx), validateName(req.Name)); err != nil {
+		return nil, err
+	}
+	key := pb.AccessoryKey{Id: req.Id}
+	switch a := paired.Edit(tx, key); {
+	case a.Id == 0:
+		return nil, entity.Errorf(entity.NotFound, "you have no such accessory")
+	case a.Name != req.Name:
+		a.Name = req.Name
+		paired.Put(tx, key, a)
+		note(tx, pb.AccessoryEntry_RENAMED, a.Name)
+	}
+	return &pb.RenameAccessoryResponse{}, nil
+}
+
+func unpair(tx *entity.Tx, req *pb.UnpairAccessoryRequest) (*pb.UnpairAccessoryResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if a, ok := paired.Get(tx, pb.AccessoryKey{Id: req.Id}); ok {
+		paired.Delete(tx, pb.AccessoryKey{Id: req.Id})
+		note(tx, pb.AccessoryEntry_UNPAIRED, a.Name)
+	}
+	return &pb.UnpairAccessoryResponse{}, nil
+}
+
+func list(v *entity.View, _ *pb.ListAccessoriesRequest) (*pb.ListAccessoriesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListAccessoriesResponse{}
+	for _, a := range paired.Scan(v, nil) {
+		resp.Accessories = append(resp.Accessories, a)
+	}
+	for _, e := range entries.ScanBefore(v, pb.AccessoryEntryKey{Id: math.MaxUint64}) {
+		resp.Log = append(resp.Log, e)
+	}
+	return resp, nil
+}

@@ -1,0 +1,281 @@
+// Package encounters tells two people that their phones have met, if both want to know, hours later.
+//
+// A word goes from the user who reports it to its meeting point (words.go). When a second person says it there, the
+// conversation of the two decides whether and when they hear of it (pair.go). What they have heard is in their own
+// rows, and each answer asks the other person again (encounters.go). No other feature reads these tables.
+package encounters
+
+import (
+	"cmp"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo/meeting"
+)
+
+// Feature is encounters.
+var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
+	entity.Command(report),
+	entity.Kind(pb.Kind_MEETING, entity.WithoutLog(nil)),
+	entity.Command(compare),
+	entity.Command(retract),
+
+	entity.Command(met),
+	entity.Command(reveal),
+	entity.Command(unmeet),
+	entity.Before(forgotten),
+
+	entity.Query(willing),
+	entity.Command(lead),
+	entity.Command(learn),
+	entity.Command(unlearn),
+	entity.Query(list),
+	entity.Command(wave),
+	entity.Command(notice),
+	entity.Command(forget),
+	entity.After(blocked),
+
+	entity.After(withdrawn),
+	entity.After(ageChanged),
+	entity.After(erased),
+	entity.Command(unwind),
+}}
+
+const day = 24 * time.Hour
+
+var (
+	offered = entity.NewSwitch("encounters", false, entity.Setting[bool]{
+		In:    map[string]bool{"kaliu": true, "dev": true, "bench": true},
+		About: "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
+	life = entity.NewSpan("encounter_life", 14*day, entity.Setting[time.Duration]{Least: 8 * day, Most: 30 * day,
+		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
+
+	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", offered)
+)
+
+const (
+	// pageSize is the number of people in a page. Each one is asked.
+	pageSize = 100
+	// unwoundAtOnce is the number of pairs that one Step tells.
+	unwoundAtOnce = 200
+)
+
+var (
+	known = entity.TableBy[pb.EncounterKey]()
+	leads = entity.TableBy[pb.MeetingLeadKey]()
+)
+
+// requireOn returns an error if the user has no encounters.
+func requireOn(v entity.Viewer) error {
+	switch first := user.Required(v); {
+	case !offered.Of(v):
+		return entity.Errorf(entity.Unsupported, "encounters are not offered here")
+	case user.Minor(v):
+		return entity.Errorf(entity.Denied, "encounters are only for adults")
+	case first != "":
+		return entity.Errorf(entity.Denied, "%s", first)
+	case !user.Consented(v, purpose):
+		return entity.Errorf(entity.Denied, "agree first that people whom you meet hear of it (Consents.Give)")
+	}
+	return nil
+}
+
+func wants(v *entity.View, other entity.Caller) bool {
+	return requireOn(v) == nil && user.MayKnowWhere(v, other)
+}
+
+// encounter returns the user's encounter with somebody, or nil. Sweeps come up to an hour late.
+func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
+	row, _ := known.Get(v, pb.EncounterKey{User: other.Number})
+	if row.GetUserId() != other.User || v.Now().Sub(time.UnixMilli(row.GetAt())) >= life.Of(v) {
+		return nil
+	}
+	return row
+}
+
+func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error) {
+	other := user.PersonOf(v, req.OtherId)
+	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || !wants(v, other) {
+		return &pb.WillingResponse{}, nil
+	}
+	return &pb.WillingResponse{Yes: true, Friends: user.IsFriend(v, other), Knows: encounter(v, other) != nil}, nil
+}
+
+// lead shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
+func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
+	if !user.Consented(tx, purpose) || user.Minor(tx) { // That has changed since they were asked.
+		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.UnmeetRequest{})
+		return &pb.LeadToMeetingResponse{}, nil
+	}
+	key := pb.MeetingLeadKey{Conversation: req.ConversationId}
+	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, meeting.Part(req.Part).Ends().UnixMilli())})
+	return &pb.LeadToMeetingResponse{}, nil
+}
+
+func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
+	other := user.PersonOf(tx, req.UserId)
+	if !wants(&tx.View, other) {
+		return &pb.LearnEncounterResponse{}, nil
+	}
+	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
+	row.UserId, row.At = other.User, max(row.At, meeting.Part(req.Part).Begins().UnixMilli())
+	keep(tx, other.Number, row)
+	tx.EmitUnsigned(&pb.EncountersChanged{})
+	return &pb.LearnEncounterResponse{}, nil
+}
+
+// keep stores an encounter, and lets two people write to each other who have both waved.
+func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
+	known.Put(tx, pb.EncounterKey{User: other}, row)
+	if row.Waved && row.WavedAtMe {
+		user.Waves.Put(tx, pb.MutualWaveKey{User: other}, &pb.MutualWave{UserId: row.UserId, At: row.At})
+	}
+}
+
+func unlearn(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
+	if drop(tx, req.User); req.ConversationId != 0 {
+		leads.Delete(tx, pb.MeetingLeadKey{Conversation: req.ConversationId})
+	}
+	return &pb.UnlearnEncounterResponse{}, nil
+}
+
+// drop deletes the encounter with somebody, and reports whether there was one.
+func drop(tx *entity.Tx, other uint64) bool {
+	if !known.Has(tx, pb.EncounterKey{User: other}) {
+		return false
+	}
+	known.Delete(tx, pb.EncounterKey{User: other})
+	user.Waves.Delete(tx, pb.MutualWaveKey{User: other})
+	tx.EmitUnsigned(&pb.EncountersChanged{})
+	return true
+}
+
+func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResponse, error) {
+	after, limit, err := entity.Paging(v, req.Cursor, pageSize)
+	if err := cmp.Or(user.RequireSelf(v), err); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListEncountersResponse{Offered: offered.Of(v) && !user.Minor(v), On: requireOn(v) == nil}
+	if !resp.On {
+		return resp, nil
+	}
+	var ids []string
+	ids, resp.Cursor = user.TakePeople(known.ScanAfter(v, nil, pb.EncounterKey{User: after}), limit, func(k pb.EncounterKey) uint64 { return k.User })
+	for _, id := range ids {
+		if row := shared(v, user.PersonOf(v, id)); row != nil {
+			part := meeting.PartOf(time.UnixMilli(row.At))
+			resp.People = append(resp.People, &pb.MetPerson{UserId: id, Part: uint32(part), Waved: row.Waved, Both: row.Waved && row.WavedAtMe})
+		}
+	}
+	return resp, nil
+}
+
+// shared returns the caller's encounter with somebody if both still have it and want it, or nil. So nobody is in a list
+// from the commit on in which they withdraw, even if their tells are late.
+func shared(v *entity.View, other entity.Caller) *pb.Encounter {
+	row := encounter(v, other)
+	if row == nil || !wants(v, other) {
+		return nil
+	}
+	if said, _ := entity.Ask[*pb.WillingResponse](v, &pb.WillingRequest{UserId: other.User, OtherId: v.Caller().User}); !said.GetKnows() {
+		return nil
+	}
+	return row
+}
+
+func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
+	if err := cmp.Or(user.RequireSelf(tx), requireOn(tx)); err != nil {
+		return nil, err
+	}
+	other := user.PersonOf(tx, req.UserId)
+	row := shared(&tx.View, other).CloneVT()
+	if row == nil {
+		return nil, entity.Errorf(entity.NotFound, "this person is not among those whom you have met")
+	}
+	if !row.Waved {
+		row.Waved = true
+		keep(tx, other.Number, row)
+		tx.Tell(other.Ref(), &pb.NoticeWaveRequest{})
+		tx.Emit(&pb.EncountersChanged{})
+	}
+	return &pb.WaveResponse{Both: row.WavedAtMe}, nil
+}
+
+// notice emits nothing unless the user has waved, too.
+func notice(tx *entity.Tx, _ *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
+	if row := encounter(tx, tx.Caller()).CloneVT(); row != nil && !row.WavedAtMe {
+		row.WavedAtMe = true
+		if keep(tx, tx.Caller().Number, row); row.Waved {
+			tx.EmitUnsigned(&pb.EncountersChanged{})
+		}
+	}
+	return &pb.NoticeWaveResponse{}, nil
+}
+
+// forget leaves the meeting in the conversation of the two, so that they are not told again tomorrow.
+func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	part(tx, user.PersonOf(tx, req.UserId))
+	return &pb.ForgetEncounterResponse{}, nil
+}
+
+// blocked forgets, so that the other person cannot tell the two apart.
+func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	part(tx, user.PersonOf(tx, who.UserId))
+	return nil
+}
+
+func part(tx *entity.Tx, other entity.Caller) {
+	if drop(tx, other.Number) {
+		tx.Tell(other.Ref(), &pb.UnlearnEncounterRequest{User: tx.Self().ID})
+	}
+}
+
+func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+	if said.Purpose == purpose.Name {
+		end(tx)
+	}
+	return nil
+}
+
+func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if user.Minor(tx) {
+		end(tx)
+	}
+	return nil
+}
+
+// erased only takes words back. The eraser follows the leads.
+func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+	retractAll(tx)
+	return nil
+}
+
+// end deletes all that the user has reported and learned.
+func end(tx *entity.Tx) {
+	retractAll(tx)
+	unwindPage(tx)
+}
+
+func unwind(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
+	unwindPage(tx)
+	return &pb.UnwindMeetingsResponse{}, nil
+}
+
+// unwindPage tells the pairs, which tell both people to drop what they have learned. It keeps no position, because
+// it deletes what it has done.
+func unwindPage(tx *entity.Tx) {
+	left := unwoundAtOnce
+	for key := range leads.Scan(tx, nil) {
+		if left--; left < 0 {
+			tx.Continue(&pb.UnwindMeetingsRequest{})
+			return
+		}
+		leads.Delete(tx, key)
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.UnmeetRequest{})
+	}
+}

@@ -1,0 +1,116 @@
+package encounters
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo/meeting"
+)
+
+var (
+	maxWords = entity.NewCount("encounter_words", meeting.MaxWords, entity.Setting[int]{Unit: "meetings", Least: 1, Most: 100,
+		About: "bounds the meetings that somebody can report for six hours, and so how many people one account can recognise."})
+	reportTime = entity.NewSpan("encounter_report_time", day, entity.Setting[time.Duration]{Least: time.Hour, Most: day,
+		About: "is how long a phone has to report the meetings of six hours. What only one phone has reported is deleted at most seven hours later."})
+)
+
+var (
+	reported = entity.TableBy[pb.ReportedWordsKey]()
+	waiting  = entity.TableBy[pb.WaitingWordKey]()
+)
+
+func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsResponse, error) {
+	if err := cmp.Or(user.RequireSelf(tx), requireOn(tx)); err != nil {
+		return nil, err
+	}
+	part, key, most := meeting.Part(req.Part), pb.ReportedWordsKey{Part: req.Part}, maxWords.Of(tx)
+	switch {
+	case part > meeting.PartOf(tx.Now())+1: // The clock of the phone that has connected may be ahead.
+		return nil, entity.Errorf(entity.Invalid, "part is in the future; it must be Unix seconds / 21,600")
+	case over(tx, part):
+		return nil, entity.Errorf(entity.Invalid, "it is too late to report the meetings of this part")
+	}
+	row := reported.Edit(tx, key)
+	old := len(row.Words)
+	for _, word := range req.Words {
+		if len(word) != meeting.WordBytes {
+			return nil, entity.Errorf(entity.Invalid, "a word must have %d bytes", meeting.WordBytes)
+		}
+		if slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) }) {
+			continue
+		}
+		if row.Words = append(row.Words, word); len(row.Words) > most {
+			return nil, entity.Errorf(entity.TooLarge, "at most %d meetings can be reported for six hours", most)
+		}
+	}
+	if len(row.Words) > old {
+		tellPoints(tx, part, row.Words[old:], func(words [][]byte) entity.Message { return &pb.CompareWordsRequest{Part: req.Part, Words: words} })
+		row.Until = part.Ends().UnixMilli()
+		reported.Put(tx, key, row)
+	}
+	return &pb.ReportMeetingsResponse{}, nil
+}
+
+func over(tx *entity.Tx, part meeting.Part) bool {
+	return tx.Now().Sub(part.Ends()) >= reportTime.Of(tx)
+}
+
+// tellPoints sends each meeting point those of the words that belong there.
+func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([][]byte) entity.Message) {
+	at := map[uint64][][]byte{}
+	for _, word := range words {
+		point := meeting.Word(word).Point(part)
+		at[point] = append(at[point], word)
+	}
+	for _, point := range slices.Sorted(maps.Keys(at)) {
+		tx.Tell(entity.Meeting(tx.Self().Tenant, point), request(at[point]))
+	}
+}
+
+// retractAll takes back all words of the user.
+func retractAll(tx *entity.Tx) {
+	me := user.Accounts.Edit(tx).UserId
+	for key, row := range reported.Scan(tx, nil) {
+		tellPoints(tx, meeting.Part(key.Part), row.Words, func(words [][]byte) entity.Message {
+			return &pb.RetractWordsRequest{Part: key.Part, Words: words, UserId: me}
+		})
+		reported.Delete(tx, key)
+	}
+}
+
+// keyOf has the hour in which the part ends, so that all words of a meeting point are deleted together.
+func keyOf(part uint32, word []byte) pb.WaitingWordKey {
+	return pb.WaitingWordKey{Hour: entity.Hour(meeting.Part(part).Ends().Add(-time.Millisecond)), Word: string(word)}
+}
+
+// compare joins the first two people who say a word. A third one waits in vain: nobody can say a word twice.
+func compare(tx *entity.Tx, req *pb.CompareWordsRequest) (*pb.CompareWordsResponse, error) {
+	me := tx.Caller().User
+	for _, word := range req.Words {
+		key := keyOf(req.Part, word)
+		switch first, ok := waiting.Get(tx, key); {
+		case !ok:
+			waiting.Put(tx, key, &pb.WaitingWord{UserId: me})
+		case first.UserId != me:
+			waiting.Delete(tx, key)
+			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(me, first.UserId)), &pb.MetRequest{Part: req.Part, UserId: first.UserId})
+		}
+	}
+	return &pb.CompareWordsResponse{}, nil
+}
+
+func retract(tx *entity.Tx, req *pb.RetractWordsRequest) (*pb.RetractWordsResponse, error) {
+	for _, word := range req.Words {
+		key := keyOf(req.Part, word)
+		if row, ok := waiting.Get(tx, key); ok && row.UserId == req.UserId {
+			waiting.Delete(tx, key)
+		}
+	}
+	return &pb.RetractWordsResponse{}, nil
+}

@@ -1,0 +1,272 @@
+package feature_test
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo/meeting"
+)
+
+// toldBy is when two people have heard of a meeting at the latest.
+const toldBy = 12*time.Hour + time.Minute
+
+func (s *server) wantsEncounters(users ...string) {
+	for _, u := range users {
+		do[*pb.GiveConsentResponse](s, caller(1, u), "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
+	}
+}
+
+// phonesSay has people report the same new word.
+func (s *server) phonesSay(users ...string) {
+	s.t.Helper()
+	word := fmt.Appendf(nil, "%c%015d", s.requests%100, s.requests)
+	s.requests++
+	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now())), Words: [][]byte{word}}
+	for _, u := range users {
+		do[*pb.ReportMeetingsResponse](s, caller(1, u), "Encounters.Report", req)
+	}
+}
+
+func (s *server) turnsOutAMinor(c entity.Caller) {
+	s.limit("ask_age", true)
+	defer s.limit("ask_age", false) // The others have not said theirs.
+	do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
+}
+
+func (s *server) hasMet(user string) []*pb.MetPerson {
+	s.t.Helper()
+	return do[*pb.ListEncountersResponse](s, caller(1, user), "Encounters.List", &pb.ListEncountersRequest{}).People
+}
+
+// knowsOfEncounters returns all that somebody can find out: their list, their events, and the copy of their data.
+func (s *server) knowsOfEncounters(user string) string {
+	me := caller(1, user)
+	all := []string{fmt.Sprint(s.hasMet(user))}
+	s.Look(me, func(v *entity.View) {
+		all = append(all, fmt.Sprint(v.Head().Seq))
+		places, _ := v.Traces(user, nil, 100)
+		for _, ref := range append(places, me.Ref()) {
+			v.Export(ref, nil, func(row entity.ExportedRow) { all = append(all, row.Table+plain(row.Row)) })
+		}
+	})
+	return strings.Join(all, "\n")
+}
+
+func TestPeopleHearOfAMeetingHoursLaterAndAtNoMomentThatSaysWhen(t *testing.T) {
+	s, told := newServer(t), map[string]int{}
+	const pairs = 20
+	for i := range pairs {
+		s.wantsEncounters(fmt.Sprint("a", i), fmt.Sprint("b", i))
+		s.phonesSay(fmt.Sprint("a", i), fmt.Sprint("b", i))
+	}
+	ends := meeting.PartOf(s.Now()).Ends()
+	for hour := 1; hour <= 6; hour++ {
+		s.passes(ends.Add(time.Duration(hour) * time.Hour).Sub(s.Now()))
+		for i := range pairs {
+			if u := fmt.Sprint("a", i); told[u] == 0 && len(s.hasMet(u)) == 1 {
+				told[u] = hour
+			}
+		}
+	}
+	var hours []int
+	for _, hour := range told {
+		hours = append(hours, hour)
+	}
+	if slices.Sort(hours); len(hours) != pairs || hours[0] == 1 || len(slices.Compact(slices.Clone(hours))) < 4 {
+		t.Errorf("they were told in these hours after the part: %v; want all %d, spread from the second to the sixth", hours, pairs)
+	}
+}
+
+func TestAMeetingThatIsNotToldLooksLikeNone(t *testing.T) {
+	bob := caller(1, "bob")
+	world := func(wait time.Duration, before, after func(*server), reporters ...string) string {
+		s := newServer(t)
+		s.wantsEncounters(ann, s.signUp("bob").User)
+		word, start := [][]byte{[]byte("ann and bob meet")}, s.Now()
+		before(s)
+		for _, u := range reporters {
+			s.try(caller(1, u), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(start)), Words: word})
+		}
+		after(s)
+		s.passes(wait)
+		return s.knowsOfEncounters(ann)
+	}
+	nothing := func(*server) {}
+	alone := world(toldBy, nothing, nothing, ann)
+	if world(toldBy, nothing, nothing, ann, "bob") == alone {
+		t.Fatal("she notices no meeting at all, so this test proves nothing")
+	}
+	if got := world(6*time.Hour, nothing, nothing, ann, "bob"); got != alone {
+		t.Errorf("before she is told, she finds\n%s\nwant\n%s", got, alone)
+	}
+	for name, refuses := range map[string]func(*server){
+		"blocks her": func(s *server) { s.try(bob, "Privacy.Block", &pb.BlockRequest{UserId: ann}) },
+		"withdraws":  func(s *server) { s.try(bob, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
+		"is a minor": func(s *server) { s.turnsOutAMinor(bob) },
+		"is erased":  func(s *server) { s.deleteAccount(bob) },
+		"is suspended": func(s *server) {
+			do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
+		},
+		"only wants friends": func(s *server) {
+			s.try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+		},
+	} {
+		for when, got := range map[string]string{"before": world(toldBy, refuses, nothing, ann, "bob"), "after": world(toldBy, nothing, refuses, ann, "bob")} {
+			if got != alone {
+				t.Errorf("if he %s %s the reports, she finds\n%s\nwant\n%s", name, when, got, alone)
+			}
+		}
+	}
+}
+
+func TestAWaveThatIsNotAnsweredIsNotNoticed(t *testing.T) {
+	s := newServer(t)
+	s.wantsEncounters(ann, "bob")
+	s.phonesSay(ann, "bob")
+	s.passes(toldBy)
+	before := s.knowsOfEncounters(ann)
+	do[*pb.WaveResponse](s, caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
+	if after := s.knowsOfEncounters(ann); after != before {
+		t.Errorf("after his wave she finds\n%s\nwant\n%s", after, before)
+	}
+}
+
+func TestPeopleWhoMeetDailyAreToldOnceUnlessTheyAreFriends(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		every   int // days
+		friends bool
+		want    []int // the days of the meetings that are told
+	}{{"colleagues", 1, false, []int{0}}, {"friends", 1, true, []int{0, 7, 14}}, {"twice a week", 3, false, []int{0, 9, 18}}} {
+		s := newServer(t)
+		s.wantsEncounters(ann, "bob")
+		if c.friends {
+			do[*pb.AskFriendResponse](s, caller(1, ann), "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
+			do[*pb.AskFriendResponse](s, caller(1, "bob"), "Friends.Ask", &pb.AskFriendRequest{UserId: ann})
+		}
+		var told []int
+		for day := 0; day < 20; day += c.every {
+			part := uint32(meeting.PartOf(s.Now()))
+			s.phonesSay(ann, "bob")
+			s.passes(time.Duration(c.every) * 24 * time.Hour)
+			if met := s.hasMet(ann); len(met) == 1 && met[0].Part == part {
+				told = append(told, day)
+			}
+		}
+		if !slices.Equal(told, c.want) {
+			t.Errorf("%s were told of the days %v, want %v", c.name, told, c.want)
+		}
+	}
+}
+
+// rowsOfEncounters counts the rows of all tables of encounters.
+func (s *server) rowsOfEncounters() map[string]int {
+	found := map[string]int{}
+	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+		name, _ := s.reg.TableOf(key)
+		if slices.Contains([]string{"ReportedWords", "WaitingWord", "Meeting", "MeetingLead", "Encounter", "MutualWave"}, name) {
+			found[name]++
+		}
+		return true
+	})
+	return found
+}
+
+func TestNothingIsLeftOfEncounters(t *testing.T) {
+	me := caller(1, ann)
+	for name, ends := range map[string]func(*server){
+		"withdrawn":    func(s *server) { s.try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
+		"a minor":      func(s *server) { s.turnsOutAMinor(me) },
+		"time is over": func(s *server) { s.passes(14*24*time.Hour + 7*time.Hour) },
+		"erased": func(s *server) {
+			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+			s.deleteAccount(me)
+		},
+	} {
+		s := newServer(t)
+		s.wantsEncounters(ann, "bob", "cat")
+		s.phonesSay(ann, "bob")
+		s.passes(toldBy)
+		s.try(me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
+		s.try(caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
+		s.phonesSay(ann, "cat") // They have not been told yet.
+		s.phonesSay(ann)
+		if before := s.rowsOfEncounters(); len(before) != 6 {
+			t.Fatalf("the tables have %v, want rows in all six", before)
+		}
+		ends(s)
+		left := s.rowsOfEncounters()
+		if name != "time is over" { // The others keep what they have reported.
+			left["ReportedWords"] -= 2
+		}
+		for table, n := range left {
+			if n != 0 {
+				t.Errorf("%s: %d rows too many in %s", name, n, table)
+			}
+		}
+	}
+}
+
+func TestAWordThatNobodyElseSaysIsGoneWithinTwoDays(t *testing.T) {
+	for hours := range 4 { // A day has four parts, and three steps in which rows are deleted.
+		s := newServer(t)
+		s.passes(time.Duration(hours) * meeting.PartLength)
+		s.wantsEncounters(ann, "bob")
+		part := meeting.PartOf(s.Now()) + 1
+		report := func(user, word string) {
+			do[*pb.ReportMeetingsResponse](s, caller(1, user), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(part), Words: [][]byte{[]byte(word)}})
+		}
+		began := s.Now()
+		report(ann, "ann and bob meet")
+		report(ann, "nobody else says")
+		s.passes(part.Ends().Add(24*time.Hour - time.Minute).Sub(s.Now()))
+		report("bob", "ann and bob meet")
+		s.passes(began.Add(48 * time.Hour).Sub(s.Now()))
+		if left := s.rowsOfEncounters(); left["WaitingWord"]+left["ReportedWords"] != 0 || len(s.hasMet(ann)) != 1 {
+			t.Errorf("after two days the tables have %v, and she has met %v", left, s.hasMet(ann))
+		}
+	}
+}
+
+func TestAReportOfTenThousandWordsChangesNothing(t *testing.T) {
+	s := newServer(t)
+	s.wantsEncounters(ann)
+	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now()))}
+	for i := range 10_000 {
+		req.Words = append(req.Words, fmt.Appendf(nil, "%016d", i))
+	}
+	if _, refused := s.try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge || len(s.rowsOfEncounters()) > 0 {
+		t.Errorf("the refusal is %v, and the tables have %v", refused, s.rowsOfEncounters())
+	}
+}
+
+// Whom people meet is used for nothing else: no recommendation, no search and no advertisement can read it.
+func TestOnlyEncountersReadTheirTables(t *testing.T) {
+	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLead|Encounter)Key\b`)
+	root, readers := os.DirFS("../.."), map[string]bool{}
+	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && (d.Name() == "node_modules" || d.Name() == ".git" || path == "actors/pb") {
+			return fs.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		text, err := fs.ReadFile(root, path)
+		if bytes.Contains(text, []byte("Key")) && key.Match(text) {
+			readers[strings.TrimSuffix(path, d.Name())] = true
+		}
+		return err
+	})
+	if err != nil || len(readers) != 1 || !readers["actors/feature/encounters/"] {
+		t.Errorf("the tables are used in %v (%v), want only their feature", readers, err)
+	}
+}
