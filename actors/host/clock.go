@@ -52,6 +52,29 @@ type Witness struct {
 	Synced bool          // the clock follows time servers
 }
 
+// A fast clock shows a developer in minutes what takes hours. It knows nothing of its machine.
+type fast struct {
+	slow  Clock
+	zero  time.Time // when slow.Elapsed was 0
+	speed time.Duration
+}
+
+func hurried(slow Clock, speed uint16) Clock {
+	if speed <= 1 {
+		return slow
+	}
+	return fast{slow, slow.Now().Add(-slow.Elapsed() * time.Duration(speed)), time.Duration(speed)}
+}
+
+// Now implements Clock.
+func (f fast) Now() time.Time { return f.zero.Add(f.Elapsed()) }
+
+// Elapsed implements Clock.
+func (f fast) Elapsed() time.Duration { return f.slow.Elapsed() * f.speed }
+
+// Witness implements Clock.
+func (fast) Witness() Witness { return Witness{} }
+
 // A timekeeper keeps the server's time.
 type timekeeper struct {
 	clock Clock
@@ -248,7 +271,7 @@ func (c *Core) beat() {
 
 // compareClocks adjusts the server's time, and logs once if the machine's clock is not used.
 func (c *Core) compareClocks() {
-	if c.Clock.Elapsed()-time.Duration(c.time.beaten.Load()) >= beatEvery && !c.Storage.Low() {
+	if c.time.clock.Elapsed()-time.Duration(c.time.beaten.Load()) >= beatEvery && !c.Storage.Low() {
 		c.beat()
 	}
 	if by := c.time.look(); by != 0 {

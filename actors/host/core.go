@@ -79,6 +79,9 @@ type Config struct {
 	Listener  Listener // nil: events go nowhere
 	Log       *slog.Logger
 
+	// ClockSpeed makes the server's time run so much faster, if it is above 1. Timeouts stay as they are.
+	ClockSpeed uint16
+
 	// Followers handle the events that features follow, by the names of entity.Follower.
 	Followers map[string]Follower
 	// Adviser answers their questions to other servers; nil: all are refused.
@@ -208,7 +211,7 @@ func NewCore(cfg Config) (*Core, error) {
 	}
 	c.stamp, c.written.before = stamp, stamp
 	c.published.Store(stamp)
-	c.logMove(c.time.start(cfg.Clock, last, cfg.ClockRight), "it follows time servers")
+	c.logMove(c.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.ClockRight), "it follows time servers")
 	if last.Recall || last.At.Sub(c.Now()) > maxLate {
 		c.timers.recall()
 	}

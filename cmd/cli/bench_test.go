@@ -102,7 +102,7 @@ func BenchmarkRefresh(b *testing.B) {
 // passwords as it can.
 func BenchmarkPasswords(b *testing.B) {
 	s := newBenchServer(b)
-	ann, err := townToken(s.config, "ann")
+	ann, err := s.townToken("ann")
 	must(b, err)
 	hello := `{"conversation_id":` + s.direct(b).String() + `,"content":{"text":{"text":"hello"}}}`
 	took := map[string][]time.Duration{}

@@ -93,8 +93,9 @@ type Config struct {
 	// 10 s: orchestrators kill after 30. Nothing that was acknowledged is lost if it is short.
 	ShutdownTimeout time.Duration `koanf:"shutdown_timeout"`
 
-	// Mailbox is set by kith dev alone.
-	Mailbox *signin.Mailbox `koanf:"-"`
+	// Mailbox and ClockSpeed are set by kith dev alone.
+	Mailbox    *signin.Mailbox `koanf:"-"`
+	ClockSpeed uint16          `koanf:"-"`
 }
 
 // Listen has addresses in the form "host:port". An empty host means all addresses of the

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
-	"time"
 
 	"kith/loadtest/replay"
 	"kith/loadtest/town"
@@ -20,18 +19,23 @@ import (
 type DevCmd struct {
 	ConfigFlags
 
-	Keep bool    `help:"Use the data folder of the configuration, and leave it. Default: a new folder that goes at the end."`
-	Pace float64 `placeholder:"N" help:"How much faster than usual everything happens. Default: 1, with --logs 10."`
-	Logs string  `placeholder:"DIR" help:"Replay chat logs instead: a folder with one day in each file, as kith feed takes them."`
-	Days int     `default:"3" placeholder:"N" help:"How many days of the logs go on at once, each as a group."`
-	Seed uint64  `placeholder:"N" help:"Which days, and who reacts to what. Default: others each time."`
+	Keep  bool    `help:"Use the data folder of the configuration, and leave it. Default: a new folder that goes at the end."`
+	Pace  float64 `placeholder:"N" help:"How much faster than usual everything happens. Default: 1, with --logs 10."`
+	Clock uint16  `default:"1" placeholder:"N" help:"How much faster than real time the server's clock runs. With 60, a tick of people nearby takes 15 seconds, and an encounter some minutes."`
+	Logs  string  `placeholder:"DIR" help:"Replay chat logs instead: a folder with one day in each file, as kith feed takes them."`
+	Days  int     `default:"3" placeholder:"N" help:"How many days of the logs go on at once, each as a group."`
+	Seed  uint64  `placeholder:"N" help:"Which days, and who reacts to what. Default: others each time."`
 }
+
+// maxClockSpeed is ten minutes each second. Timers are looked at once a second, and the shortest tick has fifteen minutes.
+const maxClockSpeed = 600
 
 // Help is what `kith dev --help` says below its first line.
 func (DevCmd) Help() string {
-	return "Examples:\n\n  kith dev\n\n" +
+	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n\n" +
 		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
 		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
+		"If you show yourself to people nearby, they are around you. If you turn encounters on, the town plays your phone, too.\n\n" +
 		"With --logs, days of a chat log become groups instead, in which people join, type, talk, mention, react and read, but answer nobody."
 }
 
@@ -50,7 +54,12 @@ func (c *DevCmd) Run() (err error) {
 			c.Pace = 10
 		}
 	}
-	if !c.Keep {
+	switch config.ClockSpeed = c.Clock; {
+	case c.Clock < 1 || c.Clock > maxClockSpeed:
+		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
+	case c.Clock > 1 && c.Keep:
+		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
+	case !c.Keep:
 		if config.Operator.BackupDir, err = config.backupDir(); err != nil { // Backups outlive the new folder.
 			return err
 		}
@@ -67,7 +76,7 @@ func (c *DevCmd) Run() (err error) {
 	}
 	n.reread = func() (Config, error) {
 		again, err := Load(c.ConfigFlags, os.Environ())
-		again.DataDir, again.Operator = config.DataDir, config.Operator
+		again.DataDir, again.Operator, again.ClockSpeed = config.DataDir, config.Operator, config.ClockSpeed
 		return again, err
 	}
 	go giveBack(n.draining) // Until the node is told to stop.
@@ -110,8 +119,8 @@ func (c *DevCmd) people(ctx context.Context, n *node) error {
 // town describes the town that comes with the program.
 func (n *node) town(pace float64) town.Config {
 	return town.Config{
-		URL: n.webSocketURL(), HTTP: n.httpURL(), Pace: pace,
-		Token:   func(user string) (string, error) { return townToken(n.config, user) },
+		URL: n.webSocketURL(), HTTP: n.httpURL(), Pace: pace, Now: n.host.Now, Clock: float64(n.config.ClockSpeed),
+		Token:   n.townToken,
 		Trouble: func(err error) { n.log.Warn("somebody in the town has a problem", "error", err) },
 	}
 }
@@ -136,7 +145,7 @@ func (c *DevCmd) replay(ctx context.Context, n *node) error {
 		rng.Shuffle(len(logs), func(i, j int) { logs[i], logs[j] = logs[j], logs[i] })
 		err := replay.Run(ctx, replay.Config{
 			URL:   n.webSocketURL(),
-			Token: func(user string) (string, error) { return townToken(n.config, user) },
+			Token: n.townToken,
 			Logs:  logs[:min(c.Days, len(logs))], Pace: c.Pace, Visitors: people, Seed: rng.Uint64(),
 			Say: func(sentence string) { fmt.Println(" ", sentence) },
 		})
@@ -149,11 +158,11 @@ func (c *DevCmd) replay(ctx context.Context, n *node) error {
 
 // townToken mints a token for somebody of the town, or for a visitor who is
 // about to be made a member.
-func townToken(config Config, user string) (string, error) {
+func (n *node) townToken(user string) (string, error) {
 	token := TokenCmd{User: user, Device: "town", TTL: "24h"}
-	claims, err := token.claims(config, time.Now())
+	claims, err := token.claims(n.config, n.host.Now())
 	if err != nil {
 		return "", err
 	}
-	return mint(config, claims)
+	return mint(n.config, claims)
 }

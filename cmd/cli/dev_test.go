@@ -32,7 +32,7 @@ func TestAReplaySaysWhatTheLogSaysAndItsVisitorsSeeIt(t *testing.T) {
 	defer cancel()
 	must(t, replay.Run(ctx, replay.Config{
 		URL:   "ws://" + s.webSocket() + "/connection/websocket",
-		Token: func(user string) (string, error) { return townToken(s.config, user) },
+		Token: s.townToken,
 		Logs:  []string{log}, Pace: 10_000, Visitors: []string{"ann"}, Seed: 1,
 		Say: func(sentence string) { said = append(said, sentence) },
 	}))
@@ -63,7 +63,7 @@ func TestAReplaySaysWhatTheLogSaysAndItsVisitorsSeeIt(t *testing.T) {
 // seen is what a visitor reads in the one conversation that they are in.
 func (s *served) seen(t *testing.T, user string) []*pb.Event {
 	t.Helper()
-	token, err := townToken(s.config, user)
+	token, err := s.townToken(user)
 	must(t, err)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -90,7 +90,7 @@ func TestAReplayEndsWhenItIsToldTo(t *testing.T) {
 	go func() {
 		over <- replay.Run(ctx, replay.Config{
 			URL:   "ws://" + s.webSocket() + "/connection/websocket",
-			Token: func(user string) (string, error) { return townToken(s.config, user) },
+			Token: s.townToken,
 			Logs:  []string{log}, Pace: 0.001, Say: func(string) { close(began) },
 		})
 	}()

@@ -28,7 +28,7 @@ import (
 // store uploads a file for a user, and returns its ref.
 func (s *served) store(t testing.TB, user, name, content string) string {
 	t.Helper()
-	token, err := townToken(s.config, user)
+	token, err := s.townToken(user)
 	must(t, err)
 	ref, err := client.Upload(t.Context(), s.httpURL(), token, name, int64(len(content)), strings.NewReader(content))
 	must(t, err)
@@ -38,7 +38,7 @@ func (s *served) store(t testing.TB, user, name, content string) string {
 // stored returns a file as a user fetches it.
 func (s *served) stored(t testing.TB, user, place string) (string, error) {
 	t.Helper()
-	token, err := townToken(s.config, user)
+	token, err := s.townToken(user)
 	must(t, err)
 	body, err := client.Fetch(t.Context(), s.httpURL(), token, place)
 	if err != nil {

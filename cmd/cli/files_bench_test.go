@@ -72,7 +72,7 @@ func stock(b *testing.B, files int) *stocked {
 	})
 	s.served = serve(b, s.dir, settings...)
 	for i := range benchOwners {
-		token, err := townToken(s.config, fmt.Sprint("u", i))
+		token, err := s.townToken(fmt.Sprint("u", i))
 		must(b, err)
 		var list struct{ Files []struct{ Ref string } }
 		s.do(b, fmt.Sprint("u", i), "Files.List", `{"limit":100}`, &list)
@@ -167,7 +167,7 @@ func mostLive(do func()) float64 {
 func BenchmarkLargeFiles(b *testing.B) {
 	const size, atOnce = 200_000_000, 4
 	s, most := serve(b, b.TempDir()), 0.0
-	token, err := townToken(s.config, "ann")
+	token, err := s.townToken("ann")
 	must(b, err)
 	b.ReportAllocs()
 	for b.Loop() {

@@ -112,7 +112,7 @@ func TestAKeyThatModeratesErasesNobody(t *testing.T) {
 func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.direct(t)
-	ann, err := townToken(s.config, "ann")
+	ann, err := s.townToken("ann")
 	must(t, err)
 	keys := map[string]string{}
 	for _, scope := range allScopes {

@@ -142,7 +142,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
 		Followers:  n.followers(),
-		ClockRight: clockRight, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
+		ClockRight: clockRight, ClockSpeed: config.ClockSpeed, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
 		Brief: registry.Brief, Restored: n.restoredAt(),
 		Fatal: n.fatal,
 	})
@@ -491,7 +491,7 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 				return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
 			}
 		}
-		t.Policy.Terms, t.Policy.RunBy = terms, t.RunBy
+		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

@@ -14,7 +14,7 @@ import (
 // dial connects somebody, whose events go to a function.
 func (s *served) dial(t *testing.T, ctx context.Context, user string, event func(channel string, e *pb.Event)) *client.Client {
 	t.Helper()
-	token, err := townToken(s.config, user)
+	token, err := s.townToken(user)
 	must(t, err)
 	c, err := client.Dial(ctx, client.Config{URL: s.webSocketURL(), Token: token, Event: event})
 	must(t, err)

@@ -69,7 +69,7 @@ func (n *node) trialTenant(out io.Writer) string {
 func (n *node) trialToken(tenant, user string) (string, error) {
 	t := n.config.Tenants[tenant]
 	life := min(trialLife, entity.TokenMaxLife.Of(&t.Policy))
-	claims, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).claims(n.config, time.Now())
+	claims, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).claims(n.config, n.host.Now())
 	if err != nil {
 		return "", err
 	}

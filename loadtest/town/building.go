@@ -33,7 +33,7 @@ type chat struct {
 // build creates everything that does not exist yet. It looks only at what the server has
 // stored, so it also completes a town that was interrupted.
 func (t *Town) build(ctx context.Context) error {
-	if err := together(t.Script.People, func(p *Person) error { return t.introduce(ctx, p) }); err != nil {
+	if err := together(t.Script.People, func(p *Person) error { return errors.Join(t.introduce(ctx, p), t.agree(ctx, p)) }); err != nil {
 		return err
 	}
 	for _, c := range t.Script.Chats {
@@ -221,7 +221,7 @@ func (t *Town) settle(ctx context.Context, c *chat) error {
 	for _, user := range c.Pinned { // The last one to be pinned comes first.
 		deeds = append(deeds, deed{user, "Dialogs.SetPinned", &pb.SetPinnedRequest{ConversationId: c.id, Place: 1}, &pb.SetPinnedResponse{}})
 	}
-	until := time.Now().Add(forAYear).UnixMilli()
+	until := t.Now().Add(forAYear).UnixMilli()
 	for _, user := range c.Muted {
 		deeds = append(deeds, deed{user, "Dialogs.SetMuted", &pb.SetMutedRequest{ConversationId: c.id, Until: until}, &pb.SetMutedResponse{}})
 	}
@@ -232,7 +232,7 @@ func (t *Town) settle(ctx context.Context, c *chat) error {
 		deeds = append(deeds, deed{user, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: c.id, Text: text}, &pb.SetDraftResponse{}})
 	}
 	for _, s := range c.Scheduled {
-		req := &pb.ScheduleRequest{ConversationId: c.id, RequestId: rand.Text(), Content: textOf(s.Text), At: time.Now().Add(s.After).UnixMilli()}
+		req := &pb.ScheduleRequest{ConversationId: c.id, RequestId: rand.Text(), Content: textOf(s.Text), At: t.Now().Add(s.After).UnixMilli()}
 		deeds = append(deeds, deed{s.By, "Timers.Schedule", req, &pb.ScheduleResponse{}})
 	}
 	return together(deeds, func(d deed) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })

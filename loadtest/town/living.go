@@ -48,8 +48,9 @@ func (t *Town) watch(ctx context.Context) error {
 		t.sleep()
 	case !quiet && !t.awake:
 		t.awake, t.active = true, time.Now()
-		t.after(0, t.tell)
-		t.after(0, t.mingle)
+		for _, do := range []func(context.Context) error{t.tell, t.mingle, t.follow, t.stroll, t.outing} {
+			t.after(0, do)
+		}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@
 package town
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/client"
 	"kith/gateway/wire"
+	"kith/geo"
 )
 
 // A Config configures a town.
@@ -31,6 +33,9 @@ type Config struct {
 	Script *Script
 	// Pace is the speed compared with the normal one. Default: 1.
 	Pace float64
+	// Now is the server's time, and Clock how much faster than real time it runs. Default: this machine's, and 1.
+	Now   func() time.Time
+	Clock float64
 	// Trouble receives errors of single people. The town continues. Optional.
 	Trouble func(error)
 }
@@ -52,11 +57,15 @@ type Town struct {
 	seen   time.Time      // when a visitor was last connected
 	active time.Time      // when a visitor last did something
 	said   map[string]int // how often each answer was given
+
+	middle  *geo.Point // nil: no visitor has shown themselves yet
+	outings int
 }
 
 // A resident is a person of the town, who may be connected or not.
 type resident struct {
 	*Person
+	walker
 
 	mu     sync.Mutex // guards what is below, because people do several things at once while the town is built
 	client *client.Client
@@ -74,8 +83,9 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 		}
 		cfg.Script = script
 	}
-	if cfg.Pace == 0 {
-		cfg.Pace = 1
+	cfg.Pace, cfg.Clock = cmp.Or(cfg.Pace, 1), cmp.Or(cfg.Clock, 1)
+	if cfg.Now == nil {
+		cfg.Now = time.Now
 	}
 	if cfg.Trouble == nil {
 		cfg.Trouble = func(error) {}
@@ -188,7 +198,7 @@ func (t *Town) tokenOf(p *resident) (string, error) {
 	p.mu.Lock()
 	token, issued := p.token, p.issued
 	p.mu.Unlock()
-	if time.Since(issued) < tokenAge {
+	if t.Now().Sub(issued) < tokenAge {
 		return token, nil
 	}
 	token, err := t.Token(p.ID)
@@ -197,11 +207,11 @@ func (t *Town) tokenOf(p *resident) (string, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.token, p.issued = token, time.Now()
+	p.token, p.issued = token, t.Now()
 	return token, nil
 }
 
-// ask calls a query over HTTP, like a phone in the background. The user does not appear
+// ask calls a method over HTTP, like a phone in the background. The user does not appear
 // online.
 func (t *Town) ask(ctx context.Context, p *resident, method string, req, resp proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

@@ -1,0 +1,178 @@
+package town
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"kith/actors/pb"
+	"kith/gateway/client/phone"
+	"kith/geo"
+)
+
+// The town is wherever its visitors are: when one of them shows themselves to people nearby, the residents appear around
+// them. It also plays the phones of everybody, because browsers cannot meet by Bluetooth.
+
+const (
+	// townKm is how far from the middle the residents go.
+	townKm = 4
+	// On the server's clock, somebody goes elsewhere each strollEvery, and people meet each outingEvery.
+	strollEvery, outingEvery = 15 * time.Minute, time.Hour
+	// besideMe is the signal of a phone at the same table, in dBm.
+	besideMe = -60
+)
+
+// A walker is what the phone of somebody in the town remembers.
+type walker struct {
+	phone.Phone
+	stays geo.Stays
+}
+
+// onServer returns how long it takes at the normal pace until a time has passed on the server's clock.
+func (t *Town) onServer(d time.Duration) time.Duration {
+	return time.Duration(float64(d) * t.Pace / t.Clock)
+}
+
+// agree gives a resident's consent to all that the server asks for.
+func (t *Town) agree(ctx context.Context, p *Person) error {
+	asked := &pb.ListConsentsResponse{}
+	if err := t.call(ctx, p.ID, "Consents.List", &pb.ListConsentsRequest{}, asked); err != nil || p.Visitor {
+		return err
+	}
+	for _, c := range asked.Consents {
+		if !c.Given {
+			if err := t.call(ctx, p.ID, "Consents.Give", &pb.GiveConsentRequest{Purpose: c.Purpose, Version: c.Version}, &pb.GiveConsentResponse{}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// follow moves the town to a visitor who is shown, unless one is shown in it.
+func (t *Town) follow(ctx context.Context) error {
+	defer t.after(mingleEvery, t.follow)
+	var far *geo.Point
+	for _, id := range t.visitors() {
+		state := &pb.NearbyStateResponse{}
+		if err := t.ask(ctx, t.people[id], "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
+			return err
+		}
+		area, shown := geo.Parse(state.Area)
+		if !shown {
+			continue
+		}
+		middle := area.Centre()
+		if t.middle != nil && geo.Metres(*t.middle, middle) < 2*townKm*1000 {
+			return nil
+		}
+		far = &middle
+	}
+	if far == nil {
+		return nil
+	}
+	t.middle = far
+	var errs []error
+	for _, p := range t.residents() {
+		errs = append(errs, t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{}))
+	}
+	return errors.Join(errs...)
+}
+
+// shownMinutes is for how long residents show themselves.
+const shownMinutes = 24 * 60
+
+func (t *Town) residents() (all []*resident) {
+	for _, p := range t.Script.People {
+		if !p.Visitor {
+			all = append(all, t.people[p.ID])
+		}
+	}
+	return all
+}
+
+// spot returns a point of the town. Most are near its middle.
+func (t *Town) spot() geo.Point {
+	const kmPerDegree = 111
+	degrees := townKm * math.Pow(t.rng.Float64(), 2) / kmPerDegree
+	north, east := math.Sincos(2 * math.Pi * t.rng.Float64())
+	return geo.Point{Lat: t.middle.Lat + degrees*north, Lng: t.middle.Lng + degrees*east/math.Cos(t.middle.Lat*math.Pi/180)}
+}
+
+// somewhere takes a resident to a spot, and returns the cell that their phone says there.
+func (t *Town) somewhere(p *resident) string {
+	return p.stays.Say(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}).String()
+}
+
+// stroll has a resident go elsewhere. If their time is over, they show themselves again.
+func (t *Town) stroll(ctx context.Context) error {
+	defer t.after(t.onServer(strollEvery), t.stroll)
+	if t.middle == nil {
+		return nil
+	}
+	all, state := t.residents(), &pb.NearbyStateResponse{}
+	p := all[t.rng.IntN(len(all))]
+	if err := t.ask(ctx, p, "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
+		return err
+	}
+	if time.UnixMilli(state.Until).Sub(t.Now()) < shownMinutes*time.Minute/2 {
+		return t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{})
+	}
+	return t.ask(ctx, p, "Nearby.Move", &pb.MoveNearbyRequest{Cell: t.somewhere(p)}, &pb.MoveNearbyResponse{})
+}
+
+// outing has the visitors sit at a table with a resident. Only the phones of those who want encounters take part.
+// Residents wave at all whom they have met.
+func (t *Town) outing(ctx context.Context) error {
+	defer t.after(t.onServer(outingEvery), t.outing)
+	residents := t.residents()
+	host := residents[t.outings/6%len(residents)] // The same one for six hours, or the visitors would soon have met everybody.
+	t.outings++
+	var table []*resident
+	for _, id := range append(t.visitors(), host.ID) {
+		met := &pb.ListEncountersResponse{}
+		if err := t.ask(ctx, t.people[id], "Encounters.List", &pb.ListEncountersRequest{}, met); err != nil {
+			return err
+		}
+		if met.On {
+			table = append(table, t.people[id])
+		}
+		for _, other := range met.People {
+			if r := t.people[other.UserId]; r != nil && !r.Visitor && t.isVisitor(id) && !other.Both {
+				t.report(ctx, t.ask(ctx, r, "Encounters.Wave", &pb.WaveRequest{RequestId: fmt.Sprint("wave ", id, other.Part), UserId: id}, &pb.WaveResponse{}))
+			}
+		}
+	}
+	return errors.Join(sit(table, t.Now()), t.reportWords(ctx, table))
+}
+
+// sit lets each phone see each other one, a while ago and now.
+func sit(table []*resident, now time.Time) error {
+	for _, at := range []time.Time{now.Add(-phone.Stay), now} {
+		for i, a := range table {
+			for _, b := range table[:i] {
+				radio := phone.Air(&b.Phone, phone.Sighting{Address: a.ID, Signal: besideMe, At: at})
+				if err := a.Sees(phone.Sighting{Address: b.ID, Signal: besideMe, At: at}, radio); err != nil {
+					return fmt.Errorf("the phone of %s meets that of %s: %w", a.ID, b.ID, err)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (t *Town) reportWords(ctx context.Context, table []*resident) error {
+	var errs []error
+	for _, p := range table {
+		for part, words := range p.Words() {
+			req := &pb.ReportMeetingsRequest{Part: uint32(part)}
+			for _, word := range words {
+				req.Words = append(req.Words, word[:])
+			}
+			errs = append(errs, t.ask(ctx, p, "Encounters.Report", req, &pb.ReportMeetingsResponse{}))
+		}
+	}
+	return errors.Join(errs...)
+}
