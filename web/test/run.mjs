@@ -3,6 +3,7 @@
 import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
 import { shared } from './world.mjs';
+import './town.test.mjs'; // First, because it waits longest.
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
@@ -26,5 +27,5 @@ const concurrency = 3;
 describe('the web client', { concurrency }, () => {
   before(() => shared.start());
   after(() => shared.stop());
-  for (const { claim, run } of stories) it(claim, { timeout: 180_000 }, run);
+  for (const { claim, run } of stories) it(claim, { timeout: 240_000 }, run);
 });

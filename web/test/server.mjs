@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { createPrivateKey, sign } from 'node:crypto';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,22 +18,43 @@ const variable = (setting) => [`KITH_${setting.split('=')[0].toUpperCase().repla
 export class Server {
   /** start starts a server. settings are those of `kith serve --set`. */
   static async start(...settings) {
-    const server = new Server();
-    server.dir = await mkdtemp(join(tmpdir(), 'kith-web-'));
-    server.process = spawn(program, [
-      'serve', '--json', `--data-dir=${join(server.dir, 'data')}`, '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--log-level=warn',
-      ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings.filter((s) => !secret(s))].map((s) => `--set=${s}`),
-    ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir, ...Object.fromEntries(settings.filter(secret).map(variable)) } });
-    server.ended = new Promise((resolve) => server.process.once('exit', resolve));
-    const ready = await Promise.race([
-      new Promise((resolve) => createInterface(server.process.stdout).once('line', resolve)),
-      server.ended.then((code) => { throw new Error(`the server ended with code ${code} before it was ready`); }),
-    ]);
-    server.port = Number(new URL(JSON.parse(ready).http).port);
-    server.internal = new URL(JSON.parse(ready).internal).host;
+    const server = await Server.#run((dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`], settings);
+    const ready = JSON.parse(await server.#says(/^{.*/));
+    server.port = Number(new URL(ready.http).port);
+    server.internal = new URL(ready.internal).host;
     server.key = createPrivateKey(await readFile(join(server.dir, 'data/keys/demo.key')));
     return server;
   }
+
+  /** town starts `kith dev` with a clock that runs so much faster. */
+  static async town(clock) {
+    const server = await Server.#run(() => ['dev', `--clock=${clock}`], []);
+    server.port = Number(await server.#says(/(?<=HTTP .*:)\d+$/));
+    server.tokenLife *= clock;
+    server.key = createPrivateKey(await readFile(join(server.dir, (await readdir(server.dir)).find((name) => name.startsWith('kith-dev')), 'keys/demo.key')));
+    return server;
+  }
+
+  static async #run(command, settings) {
+    const server = new Server();
+    server.dir = await mkdtemp(join(tmpdir(), 'kith-web-'));
+    server.process = spawn(program, [
+      ...command(server.dir), '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--log-level=warn',
+      ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings.filter((s) => !secret(s))].map((s) => `--set=${s}`),
+    ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir, TMPDIR: server.dir, ...Object.fromEntries(settings.filter(secret).map(variable)) } });
+    server.ended = new Promise((resolve) => server.process.once('exit', resolve));
+    return server;
+  }
+
+  /** says waits until the server has printed something. */
+  #says(pattern) {
+    return Promise.race([
+      new Promise((resolve) => createInterface(this.process.stdout).on('line', (line) => { if (pattern.test(line)) resolve(pattern.exec(line)[0]); })),
+      this.ended.then((code) => { throw new Error(`the server ended with code ${code} before it was ready`); }),
+    ]);
+  }
+
+  tokenLife = 3600; // Seconds of the server's clock.
 
   /** stop ends it like an operator. */
   async stop() {
@@ -48,7 +69,7 @@ export class Server {
   token(user, device, more) {
     const now = Math.floor(Date.now() / 1000);
     const part = (what) => Buffer.from(JSON.stringify(what)).toString('base64url');
-    const text = `${part({ alg: 'EdDSA', typ: 'JWT' })}.${part({ sub: user, tenant: 'demo', device, iat: now, exp: now + 3600, ...more })}`;
+    const text = `${part({ alg: 'EdDSA', typ: 'JWT' })}.${part({ sub: user, tenant: 'demo', device, iat: now, exp: now + this.tokenLife, ...more })}`;
     return `${text}.${sign(null, Buffer.from(text), this.key).toString('base64url')}`;
   }
 

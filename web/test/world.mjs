@@ -34,9 +34,17 @@ export class World {
   people = [];
 
   /** person signs somebody in, in a browser of their own. settings are those of Playwright's newContext. */
-  async person(name, settings) {
-    const person = await this.reader(name);
-    person.link = await Link.open(shared.server.port);
+  async person(name, settings) { return this.#browsing(await this.reader(name), settings); }
+
+  /** visitor is like person for ann, bob or cat of a town, which is the story's own server. */
+  visitor(name, settings) {
+    const person = new Person(name, name.toLowerCase(), this.server);
+    this.people.push(person);
+    return this.#browsing(person, settings);
+  }
+
+  async #browsing(person, settings) {
+    person.link = await Link.open(person.server.port);
     person.context = await shared.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', ...settings });
     person.context.setDefaultTimeout(patience);
     person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
@@ -82,8 +90,27 @@ export class World {
     return conversation_id;
   }
 
+  /** pictured keeps what somebody sees in the folder PICTURES, if there is one: light, dark, and on a phone. */
+  async pictured({ page }, name) {
+    if (!process.env.PICTURES) return;
+    const size = page.viewportSize();
+    for (const [view, colorScheme, viewport] of [['phone', 'light', { width: 390, height: 780 }], ['dark', 'dark', size], ['light', 'light', size]]) {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(viewport);
+      await page.screenshot({ path: `${process.env.PICTURES}/${name}-${view}.png`, animations: 'disabled' });
+    }
+  }
+
   /** end closes all browsers. It fails if a page has had errors, or has asked anybody but its server. */
   async end() {
+    try {
+      await this.#close();
+    } finally {
+      await this.server?.stop();
+    }
+  }
+
+  async #close() {
     for (const p of this.people.filter((p) => p.context)) {
       // Browsers log each failed connection. A page whose network was cut can do nothing about it.
       const errors = p.errors.filter((e) => (!p.link.wasDown || !e.includes('net::ERR_')) && !p.refusals.some((status) => e.includes(`a status of ${status}`)));
@@ -101,18 +128,18 @@ class Person {
   errors = [];
   refusals = []; // The statuses of HTTP that the story has them meet. Browsers log each.
 
-  constructor(name, id) {
-    Object.assign(this, { name, id, token: shared.server.token(id, 'another') });
+  constructor(name, id, server = shared.server) {
+    Object.assign(this, { name, id, server, token: server.token(id, 'another') });
   }
 
-  call(method, request) { return shared.server.call(this.token, method, request); }
+  call(method, request) { return this.server.call(this.token, method, request); }
 
   /** says sends a message from another device. */
   async says(conversation_id, text, more) {
     return (await this.call('Messages.Send', { conversation_id, content: { text: { text } }, ...more })).seq;
   }
 
-  signInLink() { return `${this.link.url}/#token=${shared.server.token(this.id, 'browser')}`; }
+  signInLink() { return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`; }
 
   /** comes opens the client by the sign-in link. */
   async comes() {

@@ -7,25 +7,31 @@ import { load, save } from '../store/keep.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
+import { serverNow, setTime } from '../store/time.ts';
 
-/** ahead is how far the server's clock is ahead of this device's, in ms. */
-type Limits = MessageLimitsResponse & { ahead?: number };
+/** read is when the server has said them, by this device's clock. */
+type Limits = MessageLimitsResponse & { read?: number };
 
 const unlimited = -1;
 
 /** Until the server has said them once, it decides about the person's own messages. */
 let limits: Limits = { edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited };
 
-void load<Limits>('limits').then((kept) => { if (!limits.now) limits = kept.get('limits') ?? limits; });
+function learn(said: Limits) {
+  limits = said;
+  if (said.now && said.read) setTime({ server: said.now, device: said.read, speed: said.clock_speed ?? 1 });
+}
+
+void load<Limits>('limits').then((kept) => { if (!limits.now) learn(kept.get('limits') ?? limits); });
 hear(({ type }) => {
   if (type !== 'Connected') return;
   call('Messages.Limits', {}).then((said) => {
-    limits = { ...said, ahead: (said.now ?? 0) - Date.now() };
+    learn({ ...said, read: Date.now() });
     return save('limits', limits);
   }, () => {}); // The next connection asks again.
 });
 
-const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && Date.now() + (limits.ahead ?? 0) - at <= ms);
+const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
 
 /** stillEditable says whether the time to edit a message has not ended. */
 export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);

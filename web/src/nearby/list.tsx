@@ -10,6 +10,7 @@ import { Wait } from '../look/wait.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { hear, profiles } from '../store/sync.ts';
+import { onDevice } from '../store/time.ts';
 import { find, type Found } from './found.ts';
 import { nearby } from './own.ts';
 import { say } from './words.ts';
@@ -71,7 +72,7 @@ function useFound(pages: number) {
       void ask();
     };
     const shownAgain = () => { if (!document.hidden) again(); };
-    const timer = setInterval(again, refreshEvery);
+    const timer = setInterval(again, onDevice(refreshEvery));
     const stop = hear((event) => { if (changesList.has(event.type)) void ask(); });
     document.addEventListener('visibilitychange', shownAgain);
     void ask();

@@ -7,10 +7,12 @@ import type { NearbyStateResponse } from '../api/types.gen.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { toSettings } from '../route.ts';
+import { onDevice, serverNow } from '../store/time.ts';
 import { ahead, language, lasting, t } from '../text/all.ts';
 import { List } from './list.tsx';
 import { hide, trouble } from './locate.ts';
 import { AreaMap } from './map.tsx';
+import { Met } from './met.tsx';
 import './nearby.css';
 import { hiding, nearby } from './own.ts';
 import { busy, show, showAgain, showFor } from './show.tsx';
@@ -35,6 +37,7 @@ export function Nearby() {
         {state && <div class="scroll">
           <Sharing state={state} shown={Boolean(area)} now={now} />
           <p class="note small wrong" role="alert">{troubleInWords()}</p>
+          <Met />
           {area ? <List /> : <Facts />}
         </div>}
       </section>
@@ -47,11 +50,11 @@ export function Nearby() {
 function useNow() {
   const ticks = useSignal(0);
   useEffect(() => {
-    const timer = setInterval(() => { ticks.value++; }, minute / 4);
+    const timer = setInterval(() => { ticks.value++; }, onDevice(minute / 4));
     return () => clearInterval(timer);
-  }, []);
+  }, [onDevice(minute / 4)]);
   void ticks.value;
-  return Date.now();
+  return serverNow();
 }
 
 /** Sharing has the same first button whether they are shown or not, so that it keeps the focus. */

@@ -10,6 +10,8 @@ import { hear } from '../store/sync.ts';
 
 /** purpose is the name of the consent. */
 export const purpose = 'nearby';
+/** meetings is that of the consent to encounters. */
+export const meetings = 'encounters';
 
 /** fresh has the states that were asked for since anything has last happened that can hide the person. Older ones may be over. */
 const fresh = signal(new WeakSet<object>());

@@ -10,6 +10,7 @@ import { confirm } from '../look/sheet.tsx';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
 import { clock, moment, t } from '../text/all.ts';
+import { Accessories } from './accessories.tsx';
 import { signOut } from './storage.tsx';
 
 /** devices are where the person is signed in, this one first, then the latest; undefined: not known yet. */
@@ -53,6 +54,7 @@ export function Devices() {
           <button class="button bad below" onClick={() => confirm(t.signOutOthers, t.signOutOthersSays, t.signOut, () => send({ all_others: true }))}>{t.signOutOthers}</button>
         </>
       )}
+      <Accessories />
     </>
   );
 }

@@ -7,7 +7,7 @@ import type { ConsentEntry, ConsentItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
-import { offered, purpose as nearby } from '../nearby/own.ts';
+import { meetings, offered, purpose as nearby } from '../nearby/own.ts';
 import { everyPage, mine, type Deed } from '../store/mine.ts';
 import { moment } from '../text/all.ts';
 import { say } from './words.ts';
@@ -29,16 +29,18 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
 }
 
-/** WardPurposes are for what the data of a child may be used, one row for each purpose. People nearby are only for adults. */
+const forAdults = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings;
+
+/** WardPurposes are for what the data of a child may be used, one row for each purpose. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (
-  <>{consents.value.filter((c) => c.purpose !== nearby).map((c) => {
+  <>{consents.value.filter((c) => !forAdults(c)).map((c) => {
     const others = chosen.filter((p) => p !== c.purpose);
     return <Switch key={c.purpose} {...wordsOf(c, say.wardPurposes)} on={chosen.includes(c.purpose!)} set={(on) => set(on ? [...others, c.purpose!] : others)} />;
   })}</>
 );
 
 export function Consents() {
-  const asked = consents.value.filter((c) => c.purpose !== nearby || offered.value || c.given); // What is given can always be withdrawn.
+  const asked = consents.value.filter((c) => !forAdults(c) || offered.value || c.given); // What is given can always be withdrawn.
   if (!asked.length) return null;
   const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
     void (on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })).catch(() => {}); // The page shows the server's sentence.

@@ -3,6 +3,7 @@
 // all.ts instead.
 
 import { signal } from '@preact/signals';
+import { serverNow } from '../store/time.ts';
 import { en, type Text } from './en.ts';
 
 export const languages = { en: 'English', ru: 'Русский', zh: '中文' };
@@ -64,7 +65,7 @@ export const clock = (at: number) => format(at, 'clock', { hour: '2-digit', minu
 
 /** date says which day, with the year if it is another one. */
 export function date(at: number): string {
-  const days = Math.round((day(Date.now()) - day(at)) / 86_400_000);
+  const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days === 0) return t.today;
   if (days === 1) return t.yesterday;
   return new Date(at).getFullYear() === new Date().getFullYear()
@@ -74,14 +75,14 @@ export function date(at: number): string {
 
 /** brief says when in a list: the time, the day of the week, or the date. */
 export function brief(at: number): string {
-  const days = Math.round((day(Date.now()) - day(at)) / 86_400_000);
+  const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days <= 0) return clock(at);
   return days < 7 ? format(at, 'weekday', { weekday: 'short' }) : format(at, 'short', { day: 'numeric', month: 'short' });
 }
 
 /** ahead says when something is going to happen. */
 export function ahead(at: number): string {
-  const days = Math.round((day(at) - day(Date.now())) / 86_400_000);
+  const days = Math.round((day(at) - day(serverNow())) / 86_400_000);
   if (days <= 0) return clock(at);
   const time = { hour: '2-digit', minute: '2-digit' } as const;
   return days < 7 ? format(at, 'ahead', { weekday: 'short', ...time }) : format(at, 'far ahead', { day: 'numeric', month: 'short', ...time });

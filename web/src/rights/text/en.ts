@@ -46,6 +46,7 @@ export const en = {
   wardPurposes: { contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' } },
   purposes: {
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
+    encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
   },
 

@@ -48,6 +48,7 @@ export const zh: Words = {
   wardPurposes: { contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' } },
   purposes: {
     contacts: { name: '手机通讯录', says: '用来显示其中谁在这里。关闭后会删除。' },
+    encounters: { name: '手机遇见的人', says: '用来在几小时后告诉你和对方，你们的手机曾经相邻。关闭后，相遇记录会被删除。' },
     nearby: { name: '向附近的人显示区域', says: '在你选择的时长内，向附近的人显示你所在的区域。关闭后你会立即隐藏。' },
   },
 
