@@ -128,10 +128,12 @@ func TestThePartsOfAnAreaLieWithinItsRadius(t *testing.T) {
 func TestAPhoneSaysWhatTheVectorsSay(t *testing.T) {
 	var s Stays
 	for i, want := range vectors(t, "stays.tsv") {
-		f := Fix{At: time.Unix(int64(i)*900, 0)}
-		scan(t, want[:3], &f.Lat, &f.Lng, &f.Accuracy)
-		if got := s.Say(f).String(); got != want[4] {
-			t.Errorf("for fix %d it says %s, want %s", i+1, got, want[4])
+		var f Fix
+		var minute int64
+		scan(t, want[:4], &minute, &f.Lat, &f.Lng, &f.Accuracy)
+		f.At = time.Unix(60*minute, 0)
+		if got := s.Say(f).String(); got != want[5] {
+			t.Errorf("for fix %d it says %s, want %s", i+1, got, want[5])
 		}
 	}
 }
@@ -164,8 +166,8 @@ func TestAWalkWithManyFixesIsNoPlace(t *testing.T) {
 	var s Stays
 	for second := range 3600 {
 		f := Fix{moved(louvre, 1.3*float64(second), 0), 10, time.Unix(int64(second), 0)}
-		if said := s.Say(f); Metres(said.Centre(), f.Point) > radiusKm[Finest]*1000+samePlace || len(s.known) > 0 {
-			t.Fatalf("after %d s it says a cell that is %.0f m away, and remembers %d places", second, Metres(said.Centre(), f.Point), len(s.known))
+		if said := s.Say(f); Metres(said.Centre(), f.Point) > radiusKm[Finest]*1000+samePlace || s.known[0].fixes > 0 {
+			t.Fatalf("after %d s it says a cell that is %.0f m away, and remembers %v", second, Metres(said.Centre(), f.Point), s.known)
 		}
 	}
 }
@@ -178,8 +180,8 @@ func TestAPhoneRemembersFewPlacesAndNotForEver(t *testing.T) {
 	if len(s.known) != maxStays {
 		t.Errorf("it remembers %d places, want %d", len(s.known), maxStays)
 	}
-	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(2 * stayLife)}); len(s.known) != 0 {
-		t.Errorf("it still remembers %d", len(s.known))
+	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(2 * stayLife)}); len(s.known) != 1 {
+		t.Errorf("it still remembers %d more", len(s.known)-1)
 	}
 }
 

@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
@@ -18,20 +19,25 @@ func TestNoHomeIsFoundAfterSixtyNights(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	cell := At(louvre, Finest)
 	w := newWatcher(r, cell.Centre())
-	for _, rule := range []string{"Kith: the phone remembers where it stays", "planted: the cell of each fix"} {
-		planted := rule[0] == 'p'
-		var found []float64
-		for len(found) < *homes {
-			if home := moved(cell.Centre(), (r.Float64()-.5)*1200, (r.Float64()-.5)*1200); At(home, Finest) == cell {
-				found = append(found, w.narrows(nights(r, home, !planted), planted))
+	for _, c := range []struct {
+		fixes string
+		rough float64
+	}{{"exact", 0}, {"half of them rough", .5}, {"all rough", 1}} {
+		for _, rule := range []string{"Kith: the phone remembers where it stays", "planted: the cell of each fix"} {
+			planted := rule[0] == 'p'
+			var found []float64
+			for len(found) < *homes {
+				if home := moved(cell.Centre(), (r.Float64()-.5)*1200, (r.Float64()-.5)*1200); At(home, Finest) == cell {
+					found = append(found, w.finds(home, nights(r, home, c.rough, !planted)))
+				}
 			}
-		}
-		slices.Sort(found)
-		small, _ := slices.BinarySearch(found, .1)
-		worst := found[len(found)/100]
-		fmt.Printf("| %s | %d | %.1f %% | %.3f km² | %.2f km² |\n", rule, len(found), 100*float64(small)/float64(len(found)), worst, found[len(found)/2])
-		if red := worst < .5; red != planted {
-			t.Errorf("%s: the worst 1 %% of the homes are found within %.3f km²", rule, worst)
+			slices.Sort(found)
+			small, _ := slices.BinarySearch(found, .1)
+			worst := found[len(found)/100]
+			fmt.Printf("| %s | %s | %d | %.1f %% | %.3f km² | %.2f km² |\n", c.fixes, rule, len(found), 100*float64(small)/float64(len(found)), worst, found[len(found)/2])
+			if red := worst < .5; red != planted {
+				t.Errorf("%s, with fixes that are %s: the worst 1 %% of the homes are found within %.3f km²", rule, c.fixes, worst)
+			}
 		}
 	}
 }
@@ -44,40 +50,59 @@ func moved(p Point, east, north float64) Point {
 // Most fixes err by about usualError metres in each direction. One in ten errs by rareError, and does not say so.
 const usualError, rareError = 12, 50
 
+// A rough fix says so. It is within its accuracy two times in three, as Android defines that.
+const roughError, roughAccuracy = 265, 400
+
 func wobbled(r *rand.Rand, p Point, by float64) Point {
 	return moved(p, r.NormFloat64()*by, r.NormFloat64()*by)
 }
 
-// nights returns how often each cell was said at home.
-func nights(r *rand.Rand, home Point, remembers bool) map[Area]int {
+// fixAt returns a fix, which is rough with some chance.
+func fixAt(r *rand.Rand, p Point, rough float64, now time.Time) Fix {
+	switch {
+	case r.Float64() < rough:
+		return Fix{wobbled(r, p, roughError), roughAccuracy, now}
+	case r.IntN(10) == 0:
+		return Fix{wobbled(r, p, rareError), 20, now}
+	}
+	return Fix{wobbled(r, p, usualError), 20, now}
+}
+
+// nights returns how often each cell was news at home. From a phone that remembers, it is none if the last news lies in
+// it, or if the phone still says what it said on the way.
+func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]int {
 	var phone Stays
-	said, now := map[Area]int{}, time.Unix(0, 0)
+	news, last, now := map[Area]int{}, Area(0), time.Unix(0, 0)
 	for range 60 {
 		now = now.Add(16 * time.Hour)
-		phone.Say(Fix{wobbled(r, home, 3000), 20, now}) // On the way.
+		way := phone.Say(fixAt(r, wobbled(r, home, 3000), rough, now))
 		for range 8 {
 			now = now.Add(time.Hour)
-			fix := wobbled(r, home, usualError)
-			if r.IntN(10) == 0 {
-				fix = wobbled(r, home, rareError)
-			}
-			if remembers {
-				said[phone.Say(Fix{fix, 20, now})]++
-			} else {
-				said[At(fix, Finest)]++
+			fix := fixAt(r, home, rough, now)
+			if !remembers {
+				news[new(Stays).Say(fix)]++
+			} else if cell := phone.Say(fix); cell != way && last.In(cell.Res()) != cell {
+				news[cell]++
+				last, way = cell, 0
 			}
 		}
 	}
-	return said
+	return news
 }
 
-// A watcher has, for each point of a grid, the chance that a fix there lies in each cell.
-type watcher []map[Area]float64
+// A watcher has, for each point of a grid, the chance that a first fix there gives each cell: a fine one if it is
+// exact, and a coarse one if it is rough.
+type watcher []spot
+
+type spot struct {
+	Point
+	chance map[Area]float64
+}
 
 const gridMetres = 40
 
 func newWatcher(r *rand.Rand, centre Point) (w watcher) {
-	const reach, samples = 1520, 60 // The cell and its neighbours.
+	const reach, samples, roughSamples = 1520, 60, 150 // The cell and its neighbours.
 	for east := -reach; east <= reach; east += gridMetres {
 		for north := -reach; north <= reach; north += gridMetres {
 			p, chance := moved(centre, float64(east), float64(north)), map[Area]float64{}
@@ -85,33 +110,46 @@ func newWatcher(r *rand.Rand, centre Point) (w watcher) {
 				chance[At(wobbled(r, p, usualError), Finest)] += .9 / samples
 				chance[At(wobbled(r, p, rareError), Finest)] += .1 / samples
 			}
-			w = append(w, chance)
+			same := rand.New(rand.NewPCG(1, 1)) // So that the chances of neighbouring points fit together.
+			for range roughSamples {
+				chance[new(Stays).Say(fixAt(same, p, 1, time.Time{}))] += 1.0 / roughSamples
+			}
+			w = append(w, spot{p, chance})
 		}
 	}
 	return w
 }
 
-// narrows returns the km² in which the home is. If the phone repeats itself, only the first time of each cell says something.
-func (w watcher) narrows(said map[Area]int, eachCounts bool) float64 {
+// finds returns the km² in which the home is. A phone that remembers draws one cell for a place, so only the first time
+// of each cell says something. The watcher also counts all times, and gets that area if the home is in it.
+func (w watcher) finds(home Point, news map[Area]int) float64 {
+	once := w.narrows(news, 1)
+	if all := w.narrows(news, math.MaxInt); len(all) < len(once) && slices.ContainsFunc(all, func(i int) bool { return Metres(w[i].Point, home) <= gridMetres }) {
+		once = all
+	}
+	return float64(len(once)) * gridMetres * gridMetres / 1e6
+}
+
+// narrows returns the fewest points that hold 90 % of where the home may be, if each cell counts at most so many times.
+func (w watcher) narrows(news map[Area]int, most int) (points []int) {
 	const unseen = 1e-5 // The chance of what no sample has shown.
 	odds, sum := make([]float64, len(w)), 0.0
-	for i, chance := range w {
-		for cell, times := range said {
-			if !eachCounts {
-				times = 1
-			}
-			odds[i] += float64(times) * math.Log(chance[cell]+unseen)
+	for cell, times := range news {
+		for i, s := range w {
+			odds[i] += float64(min(times, most)) * math.Log(s.chance[cell]+unseen)
 		}
 	}
 	best := slices.Max(odds)
 	for i := range odds {
 		odds[i] = math.Exp(odds[i] - best)
-		sum += odds[i]
+		if sum += odds[i]; odds[i] > unseen {
+			points = append(points, i)
+		}
 	}
-	slices.Sort(odds)
-	points := 0
-	for held := 0.0; held < .9*sum; points++ {
-		held += odds[len(odds)-1-points]
+	slices.SortFunc(points, func(a, b int) int { return cmp.Compare(odds[b], odds[a]) })
+	n := 0
+	for held := 0.0; held < .9*sum; n++ {
+		held += odds[points[n]]
 	}
-	return float64(points) * gridMetres * gridMetres / 1e6
+	return points[:n]
 }

@@ -1,16 +1,25 @@
 package geo
 
 import (
+	"math"
 	"slices"
 	"time"
 )
 
 const (
-	// samePlace is the distance in metres within which two fixes are of one place. With 100, the rare fixes that are
+	// samePlace is the distance in metres within which two exact fixes are of one place. With 100, the rare fixes that are
 	// far off betray a third of all homes: see TestNoHomeIsFoundAfterSixtyNights.
 	samePlace = 250
+	// farOff is how many times its accuracy a fix may be off. One in three is further off than it says, and the same home has hundreds.
+	farOff = 3
+	// mostKept is the distance in metres up to which an exact fix keeps to the cell of a rough one. If that was further
+	// off, it says little about a border.
+	mostKept = 1000
 	// leastStay is how long a phone has to be at a place to remember it. So a walk does not push out the home.
 	leastStay = 5 * time.Minute
+	// sameVisit is how long after the last fix a rough one changes nothing. Later it must not name the small area of a
+	// place at which its user may not be.
+	sameVisit = time.Hour
 	// maxStays bounds the places that a phone remembers. Those that it has not seen for longest go first.
 	maxStays = 200
 	// stayLife is how long it remembers a place without a visit.
@@ -27,17 +36,21 @@ type Fix struct {
 	At       time.Time
 }
 
-// Stays is what a phone remembers, so that it says the same cell each time that its user is at the same place.
+// Stays is what a phone remembers, so that at one place it only ever says one cell, or larger ones that contain it.
 // Fixes wobble: near a border their cell flips, and whoever counts that finds the home. Clients in other languages
 // do the same, and test it with testdata/stays.tsv. The zero value remembers nothing.
 type Stays struct {
 	known []stay // the one that was visited last comes last
-	last  stay   // the first fix at a place that is not known yet
+	said  Area   // for the last fix
 }
 
+// A stay is a place, by its first fix and the time of its last one.
 type stay struct {
 	Fix
 	cell Area
+	// fixes counts those since the phone has been there for leastStay. While it is 0, At is that of the first fix, and the
+	// next place makes the phone forget this one.
+	fixes int
 }
 
 // Say returns the cell to tell the server.
@@ -47,34 +60,59 @@ func (s *Stays) Say(f Fix) Area {
 		res--
 	}
 	s.known = slices.DeleteFunc(s.known, func(k stay) bool { return f.At.Sub(k.At) > stayLife })
-	now, nearest := stay{f, At(f.Point, res)}, s.nearest(f)
-	if nearest >= 0 {
-		visited := s.known[nearest]
-		visited.At, now.cell = f.At, visited.cell.In(res)
-		s.known = append(slices.Delete(s.known, nearest, nearest+1), visited)
-	}
-	switch {
-	case res < Finest: // It is not exact enough to remember a place by.
-	case nearest >= 0:
-		s.last = stay{}
-	case s.last.cell == 0 || Metres(s.last.Point, f.Point) > samePlace:
-		s.last = now
-	default:
-		if now.cell = s.last.cell; f.At.Sub(s.last.At) >= leastStay {
-			s.last.At = f.At
-			s.known, s.last = append(s.known[max(0, len(s.known)+1-maxStays):], s.last), stay{}
+	var here stay
+	if i := s.placeOf(f); i < 0 {
+		here = stay{Fix: f, cell: s.newCell(f, res)}
+	} else {
+		if here = s.known[i]; s.stillAt(i, f) {
+			res = max(res, s.said.Res())
 		}
+		if here.fixes > 0 || f.At.Sub(here.At) >= leastStay {
+			here.At, here.fixes = f.At, here.fixes+1
+		}
+		s.known = slices.Delete(s.known, i, i+1)
 	}
-	return now.cell
+	s.known = append(slices.DeleteFunc(s.known, func(k stay) bool { return k.fixes == 0 }), here)
+	if here.fixes > 0 {
+		s.known = s.known[max(0, len(s.known)-maxStays):]
+	}
+	s.said = here.cell.In(res)
+	return s.said
 }
 
-// nearest returns the index of the place at which a fix is, or -1.
-func (s *Stays) nearest(f Fix) int {
-	found, least := -1, max(samePlace, f.Accuracy)
+// placeOf returns the index of the place at which a fix is, or -1. A rough fix stays where the last one was, if it can.
+// Otherwise near places and those with many fixes come first. By distance alone, or by the last visit alone, rough
+// fixes at home flip between the places around it.
+func (s *Stays) placeOf(f Fix) int {
+	found, least := -1, math.Inf(1)
 	for i, k := range s.known {
-		if d := Metres(k.Point, f.Point); d <= least {
-			found, least = i, d
+		d := Metres(k.Point, f.Point)
+		switch score := d / float64(k.fixes+1); {
+		case d > reach(k.Accuracy, f.Accuracy), reach(k.Accuracy, 0) > 2*reach(f.Accuracy, 0): // Or the fix knows much better.
+		case score <= least, reach(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
+			found, least = i, score
 		}
 	}
 	return found
 }
+
+// stillAt reports whether the fix before f was at a place, and not long ago.
+func (s *Stays) stillAt(i int, f Fix) bool {
+	return i == len(s.known)-1 && f.At.Sub(s.known[i].At).Abs() <= sameVisit
+}
+
+// newCell returns the cell of a new place. A coarse one is the parent of the fine one: the coarse cell of the point
+// may be another, and share only a sliver with it. If a rougher fix has named a cell here, it is a part of that
+// cell, or else that cell itself: one across its border would say that the place is near the border.
+func (s *Stays) newCell(f Fix, res int) Area {
+	cell := At(f.Point, Finest).In(res)
+	for _, k := range slices.Backward(s.known) {
+		if Metres(k.Point, f.Point) <= min(reach(k.Accuracy, f.Accuracy), mostKept) && cell.In(k.cell.Res()) != k.cell {
+			return k.cell
+		}
+	}
+	return cell
+}
+
+// reach returns how many metres apart two fixes of one place can be, by their accuracies.
+func reach(a, b float64) float64 { return max(samePlace, farOff*math.Hypot(a, b)) }

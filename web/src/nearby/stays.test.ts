@@ -4,7 +4,7 @@ import vectors from '../../../geo/testdata/stays.tsv?raw';
 import { outlines } from './outlines.ts';
 import { cellFor, type Fix, type Stays } from './stays.ts';
 
-const rows = (text: string) => text.split('\n').filter((line) => line && !line.startsWith('#')).map((line) => line.split('\t') as [string, string, string, string, string]);
+const rows = (text: string) => text.split('\n').filter((line) => line && !line.startsWith('#')).map((line) => line.split('\t') as [string, string, string, string, string, string]);
 const [day, tick] = [86_400_000, 900_000];
 
 /** phone returns a device that keeps its memory as text, like a page. */
@@ -23,7 +23,7 @@ function phone() {
 test('a page says the same cells as the phone of the vectors', () => {
   const { says } = phone();
   expect(rows(vectors).length).toBeGreaterThan(10);
-  expect(rows(vectors).map(([lat, lng, accuracy], i) => says({ lat: +lat, lng: +lng, accuracy: +accuracy, at: i * tick }))).toEqual(rows(vectors).map((row) => row[4]));
+  expect(rows(vectors).map(([minute, lat, lng, accuracy]) => says({ lat: +lat, lng: +lng, accuracy: +accuracy, at: +minute * 60_000 }))).toEqual(rows(vectors).map((row) => row[5]));
 });
 
 test.each(rows(areas))('a first fix is in the cell that the server computes: %s', (_, lat, lng, cell) => {

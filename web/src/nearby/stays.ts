@@ -7,18 +7,28 @@ import { cellToParent, getResolution, greatCircleDistance, latLngToCell } from '
 /** A Fix is where the browser says that it is: in degrees, metres and Unix milliseconds. */
 export interface Fix { lat: number; lng: number; accuracy: number; at: number }
 
-interface Stay extends Fix { cell: string }
+/**
+ * A Stay is a place, by its first fix and the time of its last one. `fixes` counts those since the device has been there
+ * for leastStay. While it is 0, `at` is that of the first fix, and the next place makes the device forget this one.
+ */
+interface Stay extends Fix { cell: string; fixes: number }
 
 export interface Stays {
   known?: readonly Stay[]; // The one that was visited last comes last.
-  last?: Stay; // The first fix at a place that is not known yet.
+  said?: string; // For the last fix.
 }
 
 const finest = 8;
 const coarsest = 5;
 
-/** samePlace is the distance in metres within which two fixes are of one place. */
+/** samePlace is the distance in metres within which two exact fixes are of one place. */
 const samePlace = 250;
+/** farOff is how many times its accuracy a fix may be off. */
+const farOff = 3;
+/** mostKept is the distance in metres up to which an exact fix keeps to the cell of a rough one. */
+const mostKept = 1000;
+/** sameVisit is how long after the last fix a rough one changes nothing, in ms. */
+const sameVisit = 3_600_000;
 /** leastStay is how long a device has to be at a place to remember it, in ms. */
 const leastStay = 5 * 60_000;
 /** maxStays bounds the places. Those that were not seen for longest go first. */
@@ -33,30 +43,48 @@ const insideMetres: Record<number, number> = { 6: 2500, 7: 950, 8: 350 };
 export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   let res = finest;
   while (res > coarsest && fix.accuracy > insideMetres[res]!) res--;
-  let known = (stays.known ?? []).filter((k) => fix.at - k.at <= stayLife);
-  const { last } = stays;
-  const now = { ...fix, cell: latLngToCell(fix.lat, fix.lng, res) };
-  const visited = nearest(known, fix);
-  if (visited) {
-    now.cell = res < getResolution(visited.cell) ? cellToParent(visited.cell, res) : visited.cell;
-    known = [...known.filter((k) => k !== visited), { ...visited, at: fix.at }];
-  }
-  if (res < finest) return [now.cell, { known, last }]; // It is not exact enough to remember a place by.
-  if (visited) return [now.cell, { known }];
-  if (!last || metres(last, fix) > samePlace) return [now.cell, { known, last: now }];
-  if (fix.at - last.at < leastStay) return [last.cell, { known, last }];
-  return [last.cell, { known: [...known, { ...last, at: fix.at }].slice(-maxStays) }];
+  const known = (stays.known ?? []).filter((k) => fix.at - k.at <= stayLife);
+  const last = known.at(-1);
+  const still = last && Math.abs(fix.at - last.at) <= sameVisit ? last : undefined;
+  const place = placeOf(known, still, fix);
+  let here = place ?? { ...fix, cell: newCell(known, fix, res), fixes: 0 };
+  if (place && place === still && stays.said) res = Math.max(res, getResolution(stays.said));
+  if (place && (place.fixes > 0 || fix.at - place.at >= leastStay)) here = { ...place, at: fix.at, fixes: place.fixes + 1 };
+  const next = [...known.filter((k) => k !== place && k.fixes > 0), here];
+  const said = within(here.cell, res);
+  return [said, { known: here.fixes > 0 ? next.slice(-maxStays) : next, said }];
 }
 
-/** nearest returns the place at which a fix is. */
-function nearest(known: readonly Stay[], fix: Fix): Stay | undefined {
+/**
+ * placeOf returns the place at which a fix is. A rough fix stays where the last one was, if it can. Otherwise near places
+ * and those with many fixes come first. A place does not count if the fix knows much better.
+ */
+function placeOf(known: readonly Stay[], still: Stay | undefined, fix: Fix): Stay | undefined {
   let found: Stay | undefined;
-  let least = Math.max(samePlace, fix.accuracy);
+  let least = Infinity;
   for (const k of known) {
     const distance = metres(k, fix);
-    if (distance <= least) [found, least] = [k, distance];
+    if (distance > reach(k.accuracy, fix.accuracy) || reach(k.accuracy) > 2 * reach(fix.accuracy)) continue;
+    const score = distance / (k.fixes + 1);
+    if (score <= least || (reach(fix.accuracy) > samePlace && k === still)) [found, least] = [k, score];
   }
   return found;
 }
+
+/**
+ * newCell returns the cell of a new place. A coarse one is the parent of the fine one. If a rougher fix has named a cell
+ * here, it is a part of that cell, or else that cell itself.
+ */
+function newCell(known: readonly Stay[], fix: Fix, res: number): string {
+  const cell = within(latLngToCell(fix.lat, fix.lng, finest), res);
+  const kept = known.filter((k) => metres(k, fix) <= Math.min(reach(k.accuracy, fix.accuracy), mostKept) && within(cell, getResolution(k.cell)) !== k.cell);
+  return kept.at(-1)?.cell ?? cell;
+}
+
+/** within returns the cell of a resolution that contains a cell, or the cell itself if that is no finer. */
+const within = (cell: string, res: number) => (res < getResolution(cell) ? cellToParent(cell, res) : cell);
+
+/** reach returns how many metres apart two fixes of one place can be, by their accuracies. */
+const reach = (a: number, b = 0) => Math.max(samePlace, farOff * Math.hypot(a, b));
 
 const metres = (a: Fix, b: Fix) => greatCircleDistance([a.lat, a.lng], [b.lat, b.lng], 'm');
