@@ -167,6 +167,18 @@ story('nearby: one chooses the time, takes over from another device, and is hidd
   await until(false, () => isShown(ann));
 });
 
+story('nearby: a device whose clock is an hour behind knows how much time is left, and does not add to it', async (world) => {
+  const ann = await visitor(world, 'Ann', at(59.3293, 18.0686));
+  await stands(ann, at(59.3293, 18.0686));
+  await ann.call('Nearby.Show', { minutes: 30 });
+  await ann.passes(-60);
+  await ann.page.reload();
+  await ann.finds(/^(30|29|28) min left/);
+  await ann.presses('Use this device instead');
+  await ann.finds('never on a map');
+  assert.match(String(ann.asked('Nearby.Show')[0].minutes), /^(30|29|28)$/);
+});
+
 story('nearby: without permission, without a fix and after a refusal the page says why', async (world) => {
   const ann = await visitor(world, 'Ann', rome);
   await agrees(ann);

@@ -25,7 +25,10 @@ hear(({ type }) => {
   }, () => {}); // The next connection asks again.
 });
 
-const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && Date.now() + (limits.ahead ?? 0) - at <= ms);
+/** serverNow returns the server's time in Unix milliseconds, for this device's clock may be wrong. */
+export const serverNow = () => Date.now() + (limits.ahead ?? 0);
+
+const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
 
 /** stillEditable says whether the time to edit a message has not ended. */
 export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);

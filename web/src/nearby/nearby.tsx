@@ -6,6 +6,7 @@ import { open } from '../api/link.ts';
 import type { NearbyStateResponse } from '../api/types.gen.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
+import { serverNow } from '../messages/limits.ts';
 import { toSettings } from '../route.ts';
 import { ahead, language, lasting, t } from '../text/all.ts';
 import { List } from './list.tsx';
@@ -43,7 +44,7 @@ export function Nearby() {
   );
 }
 
-/** useNow returns the time, and draws the screen again as it passes. */
+/** useNow returns the server's time, and draws the screen again as it passes. */
 function useNow() {
   const ticks = useSignal(0);
   useEffect(() => {
@@ -51,7 +52,7 @@ function useNow() {
     return () => clearInterval(timer);
   }, []);
   void ticks.value;
-  return Date.now();
+  return serverNow();
 }
 
 /** Sharing has the same first button whether they are shown or not, so that it keeps the focus. */

@@ -4,6 +4,7 @@
 import { signal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { serverNow } from '../messages/limits.ts';
 import { t } from '../text/all.ts';
 import { complain, locate, tell, trouble } from './locate.ts';
 import { hiding, nearby, purpose } from './own.ts';
@@ -33,7 +34,7 @@ export const show = (minutes: number) => attempt(async () => {
 /** showAgain says at once where they are, and from this device on. It ends when it would have ended. */
 export const showAgain = () => attempt(() => showHere(() => {
   const { until = 0, most_minutes = 0 } = nearby.value ?? {};
-  return Math.min(Math.max(1, Math.round((until - Date.now()) / 60_000)), most_minutes);
+  return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), most_minutes);
 }, () => Boolean(nearby.value?.area)));
 
 /** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
