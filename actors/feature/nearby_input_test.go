@@ -1,0 +1,59 @@
+package feature_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+func TestPeopleFindEachOtherWhereTheGridIsOdd(t *testing.T) {
+	s := newServer(t)
+	for place, two := range map[string][2]geo.Point{
+		"north pole": {{Lat: 90}, {Lat: 89.9, Lng: 170}},
+		"south pole": {{Lat: -90}, {Lat: -89.9, Lng: -60}},
+		"date line":  {{Lat: -16.8, Lng: 179.92}, {Lat: -16.8, Lng: -179.95}},
+		"pentagon":   {{Lat: 64.7, Lng: 10.536}, {Lat: 64.8, Lng: 10.536}},
+		"open sea":   {{}, {Lng: .08}},
+	} {
+		names := [2]string{fmt.Sprint("a", two[0].Lat), fmt.Sprint("b", two[0].Lat)}
+		if !slices.Contains(geo.At(two[0], geo.Finest).In(geo.Coarsest).Around()[1:], geo.At(two[1], geo.Finest).In(geo.Coarsest)) {
+			t.Errorf("%s: they are not in neighbouring districts", place)
+		}
+		s.shows(names[0], cellAt(two[0]), 0)
+		s.shows(names[1], cellAt(two[1]), 0)
+		for i, name := range names {
+			if got := s.finds(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.Metres(two[0], two[1]) {
+				t.Errorf("%s: %s finds %v", place, name, got)
+			}
+		}
+	}
+}
+
+// Such a phone neither puts off its tick nor brings it forward, and leaves no rows behind.
+func TestAMoveEachSecondShowsOnlyAtTicks(t *testing.T) {
+	s, me, here := newServer(t), caller(1, ann), geo.At(louvre, geo.Finest)
+	rows := func() (n int) {
+		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool { n++; return true }) // A model does not fail.
+		return n
+	}
+	s.shows(ann, here.String(), 0)
+	before, shown, changes := rows(), here, 0
+	for i, end := 0, s.Now().Add(45*time.Minute); s.Now().Before(end); i++ { // Each call takes a second.
+		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.Around()[1+i%6].String()})
+		s.passes(0)
+		s.Look(me, func(v *entity.View) {
+			if row, _ := entity.OneRow[pb.Shown]().Get(v); row.Area != shown.String() {
+				shown, _ = geo.Parse(row.Area)
+				changes++
+			}
+		})
+	}
+	if changes != 3 || rows() != before {
+		t.Errorf("in three ticks her area has changed %d times, and %d rows have become %d", changes, before, rows())
+	}
+}
