@@ -222,7 +222,7 @@ func TestPagesOfACrowdHaveEverybodyOnceAndCountNobodyWhoHides(t *testing.T) {
 	}
 }
 
-// What is in no row leaves the files with the next purge: see package storage.
+// What is in no row leaves the files with the next purge: see TestNoFileSaysWhereSomebodyWasWhoHasHidden.
 func TestNoRowSaysWhereSomebodyWas(t *testing.T) {
 	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}
 	for name, ends := range map[string]func(*server){

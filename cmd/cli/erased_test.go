@@ -40,7 +40,7 @@ func (s *served) confide(t *testing.T) json.Number {
 
 // leftIn returns the canaries that the files of a folder contain. Tables are also searched with their
 // blocks uncompressed.
-func leftIn(t *testing.T, dir string) (left []string) {
+func leftIn(t *testing.T, dir string, canaries ...string) (left []string) {
 	t.Helper()
 	must(t, filepath.WalkDir(dir, func(path string, f fs.DirEntry, err error) error {
 		if err != nil || !f.Type().IsRegular() {
@@ -108,7 +108,7 @@ func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 			s.end(t)
 			s = serve(t, s.dir)
 			s.end(t)
-			if left := leftIn(t, s.dir); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
+			if left := leftIn(t, s.dir, canaries...); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
 				t.Fatalf("the test does not find what is there: only %v", left)
 			}
 			s = serve(t, s.dir)
@@ -124,7 +124,7 @@ func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 		}
 		s.purgesAfter(t, purgeAfter)
 		must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
-		if left := leftIn(t, s.dir); len(left) > 0 {
+		if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
 			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
 		}
 	}
@@ -136,7 +136,7 @@ func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
 	seq := s.say(t, "ann", id, "canary-word")
 	s.do(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
 	s.purgesAfter(t, 24*time.Hour)
-	if left := leftIn(t, s.dir); len(left) > 0 {
+	if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
 		t.Errorf("there is still %v", left)
 	}
 }
@@ -220,7 +220,7 @@ func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
 	again.purgesAfter(t, purgeAfter)
-	if left := leftIn(t, data); len(left) > 0 {
+	if left := leftIn(t, data, canaries...); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}
 }
