@@ -15,7 +15,8 @@ import (
 
 var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of BenchmarkNearby")
 
-// BenchmarkNearby measures a page of people nearby as a city fills, and a move, through the real host and store.
+// BenchmarkNearby measures a page of people nearby as a city fills, through the real host and store. It is the same
+// page each time. `kith load nearby` measures those of many people, and moves.
 func BenchmarkNearby(b *testing.B) {
 	w, r, centre := newLoginServer(b, 0), rand.New(rand.NewPCG(1, 1)), geo.Point{Lat: 48.861, Lng: 2.336}
 	number, _ := w.host.Tenant(tenant)
@@ -56,7 +57,4 @@ func BenchmarkNearby(b *testing.B) {
 	measure("Find in a city of 1000", find)
 	fill(*crowd, func() string { return stadium })
 	measure(fmt.Sprint("Find in a stadium of ", *crowd), find)
-	cells := []string{stadium, geo.At(geo.Point{Lat: 48.87, Lng: 2.35}, geo.Finest).String()}
-	measure("Move that changes nothing", func(int) { w.call(me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: stadium}) })
-	measure("Move without its tick", func(i int) { w.call(me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cells[(i+1)%2]}) })
 }

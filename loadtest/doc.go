@@ -11,5 +11,6 @@
 // on one event loop, with one goroutine, no locks, and frames that are encoded only
 // once. Package talk simulates the users, package oracle checks their messages, and
 // package echo measures the lower bound of the cost. The load with files (files.go) is
-// simpler, because there the bytes cost much more than the clients.
+// simpler, because there the bytes cost much more than the clients. That of people
+// nearby (nearby.go) has no sockets: its server runs in the same process.
 package loadtest

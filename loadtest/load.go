@@ -18,7 +18,7 @@ import (
 // A Plan describes a load.
 type Plan struct {
 	Kind        string // as the report names it
-	Users       int    // for a direct load; there are half as many pairs
+	Users       int    // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
 	Members     int    // of the group, all online
 	Senders     int    // members who send
 	Connections int    // for an idle load
@@ -27,6 +27,13 @@ type Plan struct {
 	Pictures    bool   // for a load with files: they are pictures, not documents
 	Width       int    // of these, in pixels
 	Stored      int    // files that are uploaded first
+	Cities      int    // for a load of people nearby
+	Stadium     int    // of its users, those who are in one cell
+	Finds       int    // lists that it asks for, of each kind
+	Moves       int    // people who move
+	Dir         string // below which its store is; empty for the folder for temporary files
+	InMemory    bool   // its store's files are in memory
+	CacheBytes  int64  // of its store
 	Duration    time.Duration
 	Warmup      time.Duration // before the measurement
 	Codec       talk.Codec
@@ -106,7 +113,9 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 }
 
 // userName returns the name of the nth user.
-func userName(n int) string { return fmt.Sprintf("load-%05d", n) }
+func userName(n int) string { return fmt.Sprintf("%s%05d", userPrefix, n) }
+
+const userPrefix = "load-"
 
 // connect is the step that connects with a token.
 func (l *load) connect() talk.Step {

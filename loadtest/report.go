@@ -40,7 +40,8 @@ type Report struct {
 	BytesPerConnection *float64 `json:"bytes_per_connection"`
 	Fsyncs             *uint64  `json:"fsyncs"`
 
-	Files *FilesReport `json:"files,omitempty"` // only of a load with files, which has none of the above
+	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above
+	Nearby *NearbyReport `json:"nearby,omitempty"` // only of a load of people nearby, which has of the above only the memory
 
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
@@ -63,6 +64,11 @@ type Parameters struct {
 	SizeBytes   int     `json:"size_bytes,omitempty"`
 	Width       int     `json:"width,omitempty"` // of pictures
 	Stored      int     `json:"stored,omitempty"`
+	Cities      int     `json:"cities,omitempty"`
+	Stadium     int     `json:"stadium,omitempty"`
+	Finds       int     `json:"finds,omitempty"`
+	Moves       int     `json:"moves,omitempty"`
+	InMemory    bool    `json:"in_memory,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
 	WarmupS     float64 `json:"warmup_s"`
 }
@@ -80,7 +86,7 @@ type Versions struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections,
-		Stored: p.Stored, WarmupS: p.Warmup.Seconds(),
+		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
 		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
@@ -108,6 +114,13 @@ func (p Plan) String() string {
 	add("size", q.SizeBytes)
 	add("width", q.Width)
 	add("stored", q.Stored)
+	add("cities", q.Cities)
+	add("stadium", q.Stadium)
+	add("finds", q.Finds)
+	add("moves", q.Moves)
+	if q.InMemory {
+		parts = append(parts, "in-memory")
+	}
 	if q.DurationS != 0 {
 		parts = append(parts, fmt.Sprint("duration=", p.Duration))
 	}
@@ -220,6 +233,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	}
 	if r.Files != nil {
 		r.Files.rows(row)
+	}
+	if r.Nearby != nil {
+		r.Nearby.rows(row)
 	}
 	if r.Rate != nil {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)

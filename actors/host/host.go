@@ -40,8 +40,8 @@ const (
 	turnsPerWorker = 64
 )
 
-// Start opens a node on a store and runs it until Stop. It sets cfg.Scheduler and
-// cfg.Clock.
+// Start opens a node on a store and runs it until Stop. It sets cfg.Scheduler. Without
+// cfg.Clock it uses that of the machine.
 func Start(cfg Config) (*Host, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
@@ -54,7 +54,9 @@ func Start(cfg Config) (*Host, error) {
 		stop:    cancel,
 	}
 	h.workers = newWorkers(&h.running)
-	cfg.Scheduler, cfg.Clock = actors{h}, newMachine()
+	if cfg.Scheduler = (actors{h}); cfg.Clock == nil {
+		cfg.Clock = newMachine()
+	}
 	core, err := NewCore(cfg)
 	h.Core = core
 	if err != nil {

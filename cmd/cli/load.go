@@ -24,6 +24,7 @@ type LoadCmd struct {
 	Group  LoadGroupCmd  `cmd:"" help:"One group in which some members write and all receive."`
 	Idle   LoadIdleCmd   `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
 	Files  LoadFilesCmd  `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
+	Nearby LoadNearbyCmd `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
 	Echo   LoadEchoCmd   `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
@@ -202,6 +203,57 @@ func (c *LoadFilesCmd) Run() error {
 	// Transfers may take half of the connections, and half of these without a lower limit for each person.
 	conns := 4 * (c.Users + loadtest.FileConnections)
 	return c.measure(plan, c.Users, loadtest.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
+}
+
+// LoadNearbyCmd measures people nearby.
+type LoadNearbyCmd struct {
+	Users      int           `default:"1000000" help:"Number of people who show themselves, with those in the stadium."`
+	Cities     int           `default:"50" help:"Number of cities."`
+	Stadium    int           `default:"100000" help:"Number of people who are in one cell."`
+	Finds      int           `default:"3000" help:"Number of lists of each kind."`
+	Moves      int           `default:"50000" help:"Largest number of people who move."`
+	Warmup     time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
+	Dir        string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
+	InMemory   bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
+	Cache      string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
+	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
+	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the lists and moves."`
+	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+}
+
+// Help is what `kith load nearby --help` says below its first line.
+func (LoadNearbyCmd) Help() string {
+	return `Examples:
+
+  kith load nearby
+  kith load nearby --users 30000 --cities 5 --stadium 5000 --in-memory
+
+The server runs in this process, without sockets, on a temporary store, and its clock skips to the ticks. Lists among all
+people are compared with lists among the first 1,000. A wrong list, or a move that does not arrive, sets the exit code to 1.`
+}
+
+// Run measures.
+func (c *LoadNearbyCmd) Run() error {
+	cache, ok := toInt(c.Cache, "cache_bytes")
+	switch {
+	case !ok || cache < 1:
+		return usage("--cache must be " + wantInt("cache_bytes"))
+	case c.Cities < 1 || c.Cities > loadtest.MaxCities:
+		return usage(fmt.Sprintf("--cities must be from 1 to %d", loadtest.MaxCities))
+	case c.Stadium < 1 || c.Users-c.Stadium < loadtest.FewSharers:
+		return usage(fmt.Sprintf("--stadium must be at least 1, and --users at least %d more", loadtest.FewSharers))
+	case c.Finds < 1 || c.Moves < 1 || c.Warmup < 0:
+		return usage("--finds and --moves must be at least 1, and --warmup not negative")
+	}
+	plan := loadtest.Plan{
+		Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves, Warmup: c.Warmup,
+		Dir: c.Dir, InMemory: c.InMemory, CacheBytes: cache,
+	}
+	tuneMemory(os.Getenv, os.DirFS("/"))
+	flags := loadFlags{JSON: c.JSON, Profile: c.Profile, NoProgress: c.NoProgress}
+	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
+		return loadtest.Nearby(ctx, p, version)
+	})
 }
 
 // LoadEchoCmd measures a bare echo server.

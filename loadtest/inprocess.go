@@ -1,0 +1,206 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime/pprof"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/host"
+	"kith/storage"
+)
+
+const (
+	// callers is the number of commands in flight, so that many share an fsync, as on a busy server.
+	callers = 256
+	// restFor is how long a server has to be quiet before it counts as idle. It unloads users within 1.5 s.
+	restFor = 1500 * time.Millisecond
+	// settlePoll is how often a load looks whether tells and timers are done.
+	settlePoll = 50 * time.Millisecond
+)
+
+// An inProcess is a server without a gateway: the real host on a real store, with a clock that can skip.
+type inProcess struct {
+	host   *host.Host
+	db     *storage.DB
+	dir    string
+	tenant entity.Tenant
+	clock  *skipping
+	plan   Plan
+}
+
+// A skipping is the machine's clock and the time that was skipped, which has passed for the server like any other.
+type skipping struct {
+	began   time.Time
+	skipped atomic.Int64
+}
+
+func (s *skipping) Now() time.Time { return s.began.Add(s.Elapsed()) }
+func (s *skipping) Elapsed() time.Duration {
+	return time.Since(s.began) + time.Duration(s.skipped.Load())
+}
+func (*skipping) Witness() host.Witness { return host.Witness{} }
+
+func startInProcess(p Plan) (*inProcess, error) {
+	registry, err := entity.New(feature.All...)
+	if err != nil {
+		return nil, err
+	}
+	s := &inProcess{clock: &skipping{began: time.Now()}, plan: p}
+	if s.dir, err = os.MkdirTemp(p.Dir, "kith-load-"); err != nil {
+		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
+	}
+	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
+	store := storage.Config{Dir: s.dir, CacheBytes: p.CacheBytes, Logger: log}
+	if p.InMemory {
+		store.FS = vfs.NewMem()
+	}
+	if s.db, err = storage.Open(store); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(s.dir))
+	}
+	policy, _ := entity.Profile(tenant)
+	s.host, err = host.Start(host.Config{
+		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, Brief: registry.Brief,
+		Tenants: map[string]*entity.Policy{tenant: &policy}, Fatal: func(err error) { panic(err) },
+	})
+	if err != nil {
+		return nil, errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
+	}
+	s.tenant, _ = s.host.Tenant(tenant)
+	return s, nil
+}
+
+// stop ends the server and deletes its store.
+func (s *inProcess) stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	return errors.Join(s.host.Stop(ctx), s.db.Close(), os.RemoveAll(s.dir))
+}
+
+// callAs makes a call for a user, and waits for its reply. The method may be internal.
+func (s *inProcess) callAs(user string, req proto.Message) (proto.Message, error) {
+	call, refused := s.host.Registry.OwnCall(entity.Caller{Tenant: s.tenant, User: user, Number: entity.UserNumber(s.tenant, user), Device: "load"}, req)
+	if refused != nil {
+		return nil, refused
+	}
+	reply, err := s.host.Await(call)
+	if err != nil {
+		return nil, fmt.Errorf("%s of %s: %w", call.Method.Name, user, err)
+	}
+	return reply, nil
+}
+
+// each calls do with the numbers below n, from so many goroutines, which have ended when it returns. The first error ends it.
+func (s *inProcess) each(ctx context.Context, what string, goroutines, n int, do func(n int) error) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var all sync.WaitGroup
+	work, shown := make(chan int), s.plan.Progress.stage(what, n)
+	for range goroutines {
+		all.Go(func() {
+			for i := range work {
+				if err := do(i); err != nil {
+					fail(err)
+				}
+			}
+		})
+	}
+	for i := 0; i < n && ctx.Err() == nil; i++ {
+		work <- i
+		shown(i + 1)
+	}
+	close(work)
+	all.Wait()
+	return context.Cause(ctx)
+}
+
+// skip lets time pass, and waits for the timers that are then due.
+func (s *inProcess) skip(ctx context.Context, d time.Duration) error {
+	s.clock.skipped.Add(int64(d))
+	for now := s.host.Now(); s.host.FireOverdue(now); {
+		if err := sleep(ctx, settlePoll); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cpuOf returns the CPU time of some work, with all that the server does because of it afterwards.
+func (s *inProcess) cpuOf(ctx context.Context, work func() error) (time.Duration, error) {
+	before, err := ownUsage()
+	if err = errors.Join(err, work()); err != nil {
+		return 0, err
+	}
+	if err := s.rest(ctx); err != nil {
+		return 0, err
+	}
+	after, err := ownUsage()
+	return after.CPU - before.CPU, err
+}
+
+// rest waits until all tells are delivered. Then it waits until the process uses less than a twentieth of a core, or the
+// plan's warm-up is over: compactions would count for what is measured next.
+func (s *inProcess) rest(ctx context.Context) error {
+	for !s.host.Settled() {
+		if err := sleep(ctx, settlePoll); err != nil {
+			return err
+		}
+	}
+	shown := s.plan.Progress.running("waiting", s.plan.Warmup, nil)
+	for waited := time.Duration(0); waited < s.plan.Warmup; waited += restFor {
+		before, unknown := ownUsage()
+		ended := sleep(ctx, restFor)
+		after, err := ownUsage()
+		if err = errors.Join(unknown, ended, err); err != nil || after.CPU-before.CPU < restFor/20 {
+			return err
+		}
+		shown()
+	}
+	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// ownUsage returns the usage of this process. Its CPU time is more exact than that in /proc.
+func ownUsage() (Usage, error) {
+	var exact syscall.Rusage
+	u, err := process(os.Getpid())
+	err = errors.Join(err, syscall.Getrusage(syscall.RUSAGE_SELF, &exact))
+	u.CPU = time.Duration(exact.Utime.Nano() + exact.Stime.Nano())
+	return u, err
+}
+
+// profileSelf writes a profile of this process's CPU until stop is called. Without a file it does nothing.
+func profileSelf(file string) (stop func() error, err error) {
+	if file == "" {
+		return func() error { return nil }, nil
+	}
+	f, err := os.Create(file)
+	if err != nil {
+		return nil, fmt.Errorf("take a profile: %w", err)
+	}
+	if err := pprof.StartCPUProfile(f); err != nil {
+		return nil, errors.Join(fmt.Errorf("take a profile: %w", err), f.Close())
+	}
+	return func() error {
+		pprof.StopCPUProfile()
+		return f.Close()
+	}, nil
+}
