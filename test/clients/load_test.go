@@ -82,6 +82,8 @@ func TestALoadThatCannotBeSaysWhy(t *testing.T) {
 		"direct --inflight 0 --spawn":          "--inflight",
 		"idle --connections 20000 --spawn":     "descriptors",
 		"group --spawn --addr 127.0.0.1:8000":  "--spawn",
+		"nearby --users 5000":                  "--stadium",
+		"nearby --cities 51":                   "--cities",
 		"direct --spawn --dir /nowhere/at/all": "folder",
 	} {
 		cmd := exec.CommandContext(within(t), program, append([]string{"load"}, strings.Fields(args)...)...)
