@@ -57,7 +57,7 @@ fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
 
 bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
-	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby' -benchtime 200x
+	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
 	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
 	$(GO) test ./cmd/cli -run '^$$' -bench Crowd -benchtime 20x
 	@scripts/build

@@ -7,10 +7,12 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/geo"
+	"kith/geo/meeting"
 )
 
 var crowd = flag.Int("crowd", 20_000, "how many people are in the stadium of BenchmarkNearby")
@@ -57,4 +59,31 @@ func BenchmarkNearby(b *testing.B) {
 	measure("Find in a city of 1000", find)
 	fill(*crowd, func() string { return stadium })
 	measure(fmt.Sprint("Find in a stadium of ", *crowd), find)
+}
+
+// BenchmarkEncounter measures two reports of one word by people who have never met, with all that follows until they wait to be told.
+func BenchmarkEncounter(b *testing.B) {
+	w := newLoginServer(b, 0)
+	number, _ := w.host.Tenant(tenant)
+	all := func(do func(i int, who entity.Caller)) {
+		var done sync.WaitGroup
+		for i, room := 0, make(chan struct{}, 256); i < 2*b.N; i++ {
+			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i))
+			room <- struct{}{}
+			done.Go(func() { do(i, who); <-room })
+		}
+		for done.Wait(); !w.host.Settled(); {
+			time.Sleep(time.Millisecond)
+		}
+	}
+	all(func(_ int, who entity.Caller) {
+		w.call(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
+	})
+	part, began := uint32(meeting.PartOf(w.host.Now())), cpuOf(b, syscall.RUSAGE_SELF)
+	b.ResetTimer()
+	all(func(i int, who entity.Caller) {
+		word := fmt.Appendf([]byte{byte(i / 2)}, "%015d", i/2)
+		w.call(who, "Encounters.Report", &pb.ReportMeetingsRequest{Part: part, Words: [][]byte{word}})
+	})
+	b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
 }

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 	"kith/geo/meeting"
 )
 
@@ -29,7 +30,6 @@ func (s *server) wantsEncounters(users ...string) {
 func (s *server) phonesSay(users ...string) {
 	s.t.Helper()
 	word := fmt.Appendf(nil, "%c%015d", s.requests%100, s.requests)
-	s.requests++
 	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now())), Words: [][]byte{word}}
 	for _, u := range users {
 		do[*pb.ReportMeetingsResponse](s, caller(1, u), "Encounters.Report", req)
@@ -137,6 +137,36 @@ func TestAWaveThatIsNotAnsweredIsNotNoticed(t *testing.T) {
 	do[*pb.WaveResponse](s, caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
 	if after := s.knowsOfEncounters(ann); after != before {
 		t.Errorf("after his wave she finds\n%s\nwant\n%s", after, before)
+	}
+}
+
+func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T) {
+	me := caller(1, ann)
+	for name, ends := range map[string]func(*server){
+		"forgotten":    func(s *server) { s.try(me, "Encounters.Forget", &pb.ForgetEncounterRequest{UserId: "bob"}) },
+		"time is over": func(s *server) { s.passes(14 * 24 * time.Hour) },
+		"left out": func(s *server) {
+			s.try(me, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+		},
+	} {
+		s := newServer(t)
+		var may []bool
+		look := func() {
+			s.Look(me, func(v *entity.View) {
+				may = append(may, user.May(v, user.Other{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
+			})
+		}
+		s.wantsEncounters(ann, "bob")
+		s.phonesSay(ann, "bob")
+		s.passes(toldBy)
+		do[*pb.WaveResponse](s, caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
+		look()
+		do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
+		look()
+		ends(s)
+		if look(); !slices.Equal(may, []bool{false, true, false}) {
+			t.Errorf("after his wave, after hers, and when it is %s, he may write: %v", name, may)
+		}
 	}
 }
 

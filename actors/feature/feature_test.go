@@ -60,8 +60,8 @@ func caller(tenant entity.Tenant, user string) entity.Caller {
 func (s *server) try(c entity.Caller, method string, req proto.Message) (proto.Message, *entity.Error) {
 	s.t.Helper()
 	r := req.ProtoReflect()
+	s.requests++
 	if fd := r.Descriptor().Fields().ByName("request_id"); fd != nil {
-		s.requests++
 		r.Set(fd, protoreflect.ValueOfString(fmt.Sprint(s.requests)))
 	}
 	call, refused := s.reg.NewCall(s.reg.ByName(method), c, req)

@@ -77,13 +77,14 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	return Decision{allowed, reason, audience, 0}
 }
 
-// wavedIn reports whether the user and somebody have waved at each other, and that allows an act.
+// wavedIn reports whether the user and somebody have waved at each other, and that allows an act. It ends
+// when the user leaves them out of Nearby, for then the encounter is in no list from which they could forget it.
 func wavedIn(v entity.Viewer, other entity.Caller, act pb.Act) bool {
 	if act != pb.Act_SEND_MESSAGE {
 		return false
 	}
 	w, ok := Waves.Get(v, pb.MutualWaveKey{User: other.Number})
-	return ok && w.UserId == other.User && !Minor(v)
+	return ok && w.UserId == other.User && !Minor(v) && May(v, Other{Caller: other}, pb.Act_SEE_NEARBY).Allowed
 }
 
 // MayKnowWhere reports whether somebody may learn that the user is nearby, or has met them.
