@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -59,6 +60,10 @@ func BenchmarkNearby(b *testing.B) {
 	measure("Find in a city of 1000", find)
 	fill(*crowd, func() string { return stadium })
 	measure(fmt.Sprint("Find in a stadium of ", *crowd), find)
+	fan := person(1)
+	w.call(fan, "Consents.Give", &pb.GiveConsentRequest{Purpose: "interests", Version: 1})
+	w.call(fan, "Interests.Set", &pb.SetInterestsRequest{Tags: strings.Split("abcdefghijklmnopqrst", "")})
+	measure("Find there by interests", func(int) { w.call(fan, "Nearby.Find", &pb.FindNearbyRequest{}) })
 }
 
 // BenchmarkEncounter measures two reports of one word by people who have never met, with all that follows until they wait to be told.

@@ -78,6 +78,12 @@ func unused(res int) uint64 { return 1<<(digitBits*(digits-res)) - 1 }
 // District returns the number of the coarsest area that contains a. It has 52 bits, like that of any entity.
 func (a Area) District() uint64 { return a.In(Coarsest).Order() }
 
+// IsDistrict reports whether a number is that of a district.
+func IsDistrict(number uint64) bool {
+	const cell = 1 << 59 // The mode of an index.
+	return number>>orderBits == 0 && Area(cell|Coarsest<<orderBits|number).Valid()
+}
+
 // Order is a key that sorts the parts of an area together, just before the area itself.
 func (a Area) Order() uint64 { return uint64(a) & (1<<orderBits - 1) }
 

@@ -24,6 +24,7 @@ import (
 	"kith/actors/feature/pages"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
+	"kith/actors/feature/places"
 	"kith/actors/feature/polls"
 	"kith/actors/feature/presence"
 	"kith/actors/feature/privacy"
@@ -71,5 +72,6 @@ var All = []entity.Feature{
 	accounts.Feature,
 	accessories.Feature,
 	encounters.Feature,
+	places.Feature,
 	nearby.Feature,
 }

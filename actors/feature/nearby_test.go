@@ -54,6 +54,10 @@ func spyOn(t *testing.T, bug entity.Bug, around geo.Point, minutes int, target f
 			s.shows(spies[len(spies)-1], cellAt(geo.Point{Lat: around.Lat + float64(i)*.012, Lng: around.Lng + float64(j)*.025}), 600)
 		}
 	}
+	for i, spy := range spies { // Some ask without interests.
+		s.likes(spy, []string{"chess", "go"}[:i%3]...)
+	}
+	s.likes("target", "chess", "tea")
 	s.shows("target", cellAt(target(0)), 600)
 	for minute := range minutes {
 		next := s.Now().Add(time.Minute)

@@ -354,7 +354,7 @@ func (s *seeing) compare(what, user, got, want string) {
 		s.t.Errorf("%s shows %s %q, want %q", what, user, got, want)
 	}
 	for _, word := range strings.Fields(got) {
-		if open := what == "Groups.Get"; open && word == "renamed" {
+		if open := what == "Groups.Get" || what == "Places.Get"; open && word == "renamed" {
 			continue // People who may join the conversation see its current name.
 		}
 		if word != refusal && word != "zoe" && !slices.Contains(strings.Fields(s.heard[user]), word) {

@@ -470,6 +470,9 @@ type FindNearbyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The nearest first. A later page has people from further out, but may have somebody nearer, too. If people come or
 	// go between two pages, somebody may be in both or in neither.
+	//
+	// For a caller who is matched by Interests, the pages together have the same people: those with most shared tags first,
+	// and among equals the nearest.
 	People        []*NearbyPerson `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Cursor        string          `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Of the next page; empty: there is none.
 	unknownFields protoimpl.UnknownFields
@@ -524,6 +527,7 @@ type NearbyPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	WithinKm      uint32                 `protobuf:"varint,2,opt,name=within_km,json=withinKm,proto3" json:"within_km,omitempty"` // 2, 5, 10, 25 or 50: they are no further away. It depends only on the two areas.
+	Shared        []string               `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`                      // Why they come early: those of the caller's interests that they have too.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -570,6 +574,13 @@ func (x *NearbyPerson) GetWithinKm() uint32 {
 		return x.WithinKm
 	}
 	return 0
+}
+
+func (x *NearbyPerson) GetShared() []string {
+	if x != nil {
+		return x.Shared
+	}
+	return nil
 }
 
 type SettleNearbyRequest struct {
@@ -647,6 +658,7 @@ func (*SettleNearbyResponse) Descriptor() ([]byte, []int) {
 type OneNearbyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Tags          []string               `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"` // Of the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -688,9 +700,17 @@ func (x *OneNearbyRequest) GetUserId() string {
 	return ""
 }
 
+func (x *OneNearbyRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 type OneNearbyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"`
+	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"` // 0: the caller may not know it.
+	Shared        []string               `protobuf:"bytes,2,rep,name=shared,proto3" json:"shared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -730,6 +750,13 @@ func (x *OneNearbyResponse) GetArea() uint64 {
 		return x.Area
 	}
 	return 0
+}
+
+func (x *OneNearbyResponse) GetShared() []string {
+	if x != nil {
+		return x.Shared
+	}
+	return nil
 }
 
 type StandRequest struct {
@@ -1168,16 +1195,19 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"[\n" +
 	"\x12FindNearbyResponse\x12-\n" +
 	"\x06people\x18\x01 \x03(\v2\x15.kith.v1.NearbyPersonR\x06people\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"D\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\\\n" +
 	"\fNearbyPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
-	"\twithin_km\x18\x02 \x01(\rR\bwithinKm\"\x15\n" +
+	"\twithin_km\x18\x02 \x01(\rR\bwithinKm\x12\x16\n" +
+	"\x06shared\x18\x03 \x03(\tR\x06shared\"\x15\n" +
 	"\x13SettleNearbyRequest\"\x16\n" +
-	"\x14SettleNearbyResponse\"+\n" +
+	"\x14SettleNearbyResponse\"?\n" +
 	"\x10OneNearbyRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"'\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
+	"\x04tags\x18\x02 \x03(\tR\x04tags\"?\n" +
 	"\x11OneNearbyResponse\x12\x12\n" +
-	"\x04area\x18\x01 \x01(\x06R\x04area\"O\n" +
+	"\x04area\x18\x01 \x01(\x06R\x04area\x12\x16\n" +
+	"\x06shared\x18\x02 \x03(\tR\x06shared\"O\n" +
 	"\fStandRequest\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\x06R\x04area\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\x04R\x04user\x12\x17\n" +

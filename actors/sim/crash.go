@@ -193,6 +193,7 @@ func (d *driver) end() {
 	d.compareNames()
 	d.compareDistricts()
 	d.compareMeetings()
+	d.comparePlaces()
 	d.compareFiles()
 	d.verify()
 	if err := w.crash(false); err != nil {

@@ -28,6 +28,7 @@ func (d *driver) stroll() {
 		who := d.signer(d.pick(people...))
 		for _, req := range []proto.Message{
 			&pb.GiveConsentRequest{Purpose: "nearby", Version: 1}, &pb.ShowNearbyRequest{Cell: cell(), Minutes: 1 + d.w.rng.Uint32N(40)},
+			&pb.GiveConsentRequest{Purpose: "interests", Version: 1}, &pb.SetInterestsRequest{Tags: []string{d.pick("chess", "go"), "a"}},
 			&pb.MoveNearbyRequest{Cell: cell()}, &pb.FindNearbyRequest{},
 		} {
 			d.planned = append(d.planned, d.own(who, req))
@@ -60,6 +61,11 @@ func (o *oracle) wrongNearby(c *entity.Call, reply *pb.FindNearbyResponse) strin
 	for _, p := range reply.People {
 		if o.hidden[entity.User(c.To.Tenant, p.UserId)] {
 			return p.UserId + " has hidden"
+		}
+		for _, of := range []entity.Ref{c.To, entity.User(c.To.Tenant, p.UserId)} {
+			if len(p.Shared) > 0 && o.unmatched[of] {
+				return fmt.Sprintf("%s is matched, and %s has turned that off", p.UserId, of)
+			}
 		}
 	}
 	return ""

@@ -26,8 +26,9 @@ type oracle struct {
 	readable   map[string]bool // the result of words after readableAt commits
 	readableAt int
 
-	hidden map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
-	deeds  map[deed]bool
+	deeds     map[deed]bool
+	hidden    map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
+	unmatched map[entity.Ref]bool // users who have turned matching by interests off
 }
 
 // A talk is what the oracle knows about one conversation.
@@ -80,7 +81,7 @@ type saying struct {
 
 func newOracle(w *world) *oracle {
 	return &oracle{
-		hidden: map[entity.Ref]bool{}, deeds: map[deed]bool{},
+		hidden: map[entity.Ref]bool{}, deeds: map[deed]bool{}, unmatched: map[entity.Ref]bool{},
 		w: w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[sharer]bool{},
 		blocked: map[entity.Ref]map[string]bool{},
@@ -268,6 +269,8 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 		return func() { o.strolled(c, reply) }
 	case *pb.ReportMeetingsRequest, *pb.WaveRequest:
 		return func() { o.crossed(c) }
+	case *pb.PauseInterestsRequest:
+		return func() { o.unmatched[c.To] = req.Paused }
 	case *pb.PinRequest:
 		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
@@ -360,6 +363,8 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongNearby(c, reply)
 	case *pb.ListEncountersResponse:
 		problem = o.wrongMet(c, reply)
+	case *pb.AroundPlacesResponse:
+		problem = o.wrongPlaces(c, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
 	}

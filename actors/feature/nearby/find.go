@@ -69,7 +69,11 @@ func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !allows(v, v.Caller()) {
 		return &pb.OneNearbyResponse{}, nil
 	}
-	return &pb.OneNearbyResponse{Area: uint64(stored(row.Area))}, nil
+	resp := &pb.OneNearbyResponse{Area: uint64(stored(row.Area))}
+	if len(req.Tags) > 0 {
+		resp.Shared = common(req.Tags, matched(v))
+	}
+	return resp, nil
 }
 
 func allows(v *entity.View, other entity.Caller) bool {
@@ -77,7 +81,7 @@ func allows(v *entity.View, other entity.Caller) bool {
 	return user.May(v, user.Other{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
 }
 
-// find has no place in its request: answers depend on the caller's area and the other person's, and on nothing finer.
+// find has no place in its request: answers depend on the caller's area and the other person's, on their tags, and on nothing finer.
 func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, error) {
 	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
 		return nil, err
@@ -93,23 +97,33 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 		return &pb.FindNearbyResponse{}, nil
 	}
 	end := min(int(skip)+limit, most)
-	s := &search{View: v, from: stored(row.Area), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
+	s := &search{View: v, from: stored(row.Area), tags: matched(v), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
+	if len(s.tags) > 0 { // The best match may be the last of the list, so each page needs all of it.
+		s.want = most
+	}
 	if err := s.run(); err != nil {
 		return nil, err
+	}
+	if len(s.tags) > 0 {
+		order(v, s.found)
 	}
 	resp := &pb.FindNearbyResponse{People: s.found[min(int(skip), len(s.found)):min(end, len(s.found))]}
 	if len(s.found) > end && end < most {
 		resp.Cursor = entity.Cursor(uint64(end))
 	}
-	// Among equals the order is fixed and differs for each caller. It has neither place nor time in it.
-	turn := make(map[string]uint64, len(resp.People))
-	for _, p := range resp.People {
+	order(v, resp.People)
+	return resp, nil
+}
+
+// order sorts people. Among equals the order is fixed and differs for each caller. It has neither place nor time in it.
+func order(v *entity.View, people []*pb.NearbyPerson) {
+	turn := make(map[string]uint64, len(people))
+	for _, p := range people {
 		turn[p.UserId] = entity.UserNumber(v.Self().Tenant, p.UserId) - v.Caller().Number
 	}
-	slices.SortFunc(resp.People, func(a, b *pb.NearbyPerson) int {
-		return cmp.Or(cmp.Compare(a.WithinKm, b.WithinKm), cmp.Compare(turn[a.UserId], turn[b.UserId]))
+	slices.SortFunc(people, func(a, b *pb.NearbyPerson) int {
+		return cmp.Or(cmp.Compare(len(b.Shared), len(a.Shared)), cmp.Compare(a.WithinKm, b.WithinKm), cmp.Compare(turn[a.UserId], turn[b.UserId]))
 	})
-	return resp, nil
 }
 
 // A search finds people in an order that does not depend on how many it wants, so pages fit together. Those whom the
@@ -117,6 +131,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 type search struct {
 	*entity.View
 	from  geo.Area
+	tags  []string
 	want  int
 	seen  map[string]bool
 	found []*pb.NearbyPerson
@@ -166,9 +181,9 @@ func (s *search) lookAt(id string) {
 	if !allows(s.View, user.PersonOf(s, id)) {
 		return
 	}
-	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id}); said.GetArea() != 0 {
+	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
 		if km, near := geo.Within(s.from, geo.Area(said.Area)); near {
-			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km})
+			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km, Shared: said.Shared})
 		}
 	}
 }

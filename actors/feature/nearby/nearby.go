@@ -3,7 +3,7 @@
 // and everything makes it all that they get. geo/ATTACK.md has what they achieve.
 //
 // The user's own row says where they are shown (nearby.go). A district knows who may be there, and each answer asks
-// the rows of these people (find.go).
+// the rows of these people (find.go). Interests change the order of an answer, and not who is in it (interests.go).
 package nearby
 
 import (
@@ -34,6 +34,12 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Query(around),
 	entity.Query(one),
 	entity.Query(find),
+
+	entity.Command(setInterests),
+	entity.Command(pauseInterests),
+	entity.Query(getInterests),
+	entity.After(matchingWithdrawn),
+	entity.After(tooYoungToMatch),
 }, Trial: entity.Trial{
 	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}},
 }}
@@ -87,6 +93,15 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 
 // requireAllowed returns an error if the user cannot be shown.
 func requireAllowed(v entity.Viewer) error {
+	err := requireAdult(v)
+	if err == nil && !user.Consented(v, purpose) {
+		return entity.Errorf(entity.Denied, "agree first that your area is shown to people nearby (Consents.Give)")
+	}
+	return err
+}
+
+// requireAdult returns an error if no consent can let the user take part.
+func requireAdult(v entity.Viewer) error {
 	switch first := user.Required(v); {
 	case !offered.Of(v):
 		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
@@ -94,8 +109,6 @@ func requireAllowed(v entity.Viewer) error {
 		return entity.Errorf(entity.Denied, "people nearby are only for adults")
 	case first != "":
 		return entity.Errorf(entity.Denied, "%s", first)
-	case !user.Consented(v, purpose):
-		return entity.Errorf(entity.Denied, "agree first that your area is shown to people nearby (Consents.Give)")
 	}
 	return nil
 }

@@ -398,6 +398,18 @@ export interface Methods {
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
   /**
+   * Set replaces the caller's tags. It needs their consent to the purpose "interests" (Consents.Give), unless there are
+   * none. They can add only so many in a day, because each is a guess at those of others.
+   */
+  'Interests.Set': [SetInterestsRequest, SetInterestsResponse];
+  /**
+   * Pause turns matching off, or on again. While it is off the caller's list has the nearest first, and their tags
+   * are kept and used for nobody.
+   */
+  'Interests.Pause': [PauseInterestsRequest, PauseInterestsResponse];
+  /** Get returns the caller's own tags. */
+  'Interests.Get': [GetInterestsRequest, GetInterestsResponse];
+  /**
    * Show makes the caller visible at once, and for some time. It needs their consent to the purpose "nearby"
    * (Consents.Give), and is not for minors. Call it only when they ask for it: an app that called it at a border
    * would tell the minute.
@@ -449,6 +461,23 @@ export interface Methods {
   'Pins.Unpin': [UnpinRequest, UnpinResponse];
   /** List returns the pinned messages that the caller may see. */
   'Pins.List': [ListPinsRequest, ListPinsResponse];
+  /**
+   * Put puts an open group or channel on the map, or moves it. Only admins may. The place is the caller's from then on, which
+   * others are not told: it goes when they are no admin any more, or cannot use the map. It also goes when the
+   * conversation is closed or dissolved, and never comes back by itself.
+   */
+  'Places.Put': [PutPlaceRequest, PutPlaceResponse];
+  /** Remove takes a conversation off the map. Every admin may. */
+  'Places.Remove': [RemovePlaceRequest, RemovePlaceResponse];
+  /** Get says where a conversation is, to anybody who knows its id. */
+  'Places.Get': [GetPlaceRequest, GetPlaceResponse];
+  /**
+   * Around lists the places of a district, also for somebody who is not shown to people nearby. The caller says no more
+   * about where they are than that. Ask for their district and its neighbours, and sort by distance on the device.
+   */
+  'Places.Around': [AroundPlacesRequest, AroundPlacesResponse];
+  /** Own lists the conversations that the caller has put on the map. It is refused if they cannot use the map. */
+  'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
   /** Create sends a poll. The caller needs the role in the conversation's permission `send`. */
   'Polls.Create': [CreatePollRequest, CreatePollResponse];
   /**
@@ -647,6 +676,7 @@ export type Query =
   | 'Groups.Bans'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Interests.Get'
   | 'Nearby.State'
   | 'Nearby.Find'
   | 'Pages.Get'
@@ -654,6 +684,9 @@ export type Query =
   | 'Pages.Followers'
   | 'Pages.Followed'
   | 'Pins.List'
+  | 'Places.Get'
+  | 'Places.Around'
+  | 'Places.Own'
   | 'Polls.List'
   | 'Polls.Voters'
   | 'Privacy.Get'
@@ -729,11 +762,13 @@ export interface Events {
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
   ProtectionChanged: ProtectionChanged;
+  InterestsChanged: InterestsChanged;
   NearbyChanged: NearbyChanged;
   PageOpened: PageOpened;
   FollowersChanged: FollowersChanged;
   Pinned: Pinned;
   Unpinned: Unpinned;
+  PlaceChanged: PlaceChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
   StatusChanged: StatusChanged;
@@ -3304,6 +3339,35 @@ export interface ProtectionChanged {
   protected?: boolean;
 }
 
+/** SetInterestsRequest has no request_id: deleted tags could be guessed from the hash that recognises a retry. */
+export interface SetInterestsRequest {
+  /** At most 20, of at most 30 characters each. */
+  tags?: string[];
+}
+
+export type SetInterestsResponse = Record<string, never>;
+
+export interface PauseInterestsRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseInterestsResponse = Record<string, never>;
+
+export type GetInterestsRequest = Record<string, never>;
+
+export interface GetInterestsResponse {
+  /** As they are compared: in Unicode's form NFKC and lower case, with single spaces, without a leading #, each once. */
+  tags?: string[];
+  paused?: boolean;
+}
+
+/**
+ * InterestsChanged says that the user has changed their tags, or has turned matching on or off. It does not have the
+ * tags, because events stay.
+ */
+export type InterestsChanged = Record<string, never>;
+
 export interface ShowNearbyRequest {
   /** As H3 libraries write it: "881fb4675bfffff". Empty: the caller is shown already, and only changes for how long. */
   cell?: string;
@@ -3359,6 +3423,9 @@ export interface FindNearbyResponse {
   /**
    * The nearest first. A later page has people from further out, but may have somebody nearer, too. If people come or
    * go between two pages, somebody may be in both or in neither.
+   *
+   * For a caller who is matched by Interests, the pages together have the same people: those with most shared tags first,
+   * and among equals the nearest.
    */
   people?: NearbyPerson[];
   /** Of the next page; empty: there is none. */
@@ -3369,6 +3436,8 @@ export interface NearbyPerson {
   user_id?: string;
   /** 2, 5, 10, 25 or 50: they are no further away. It depends only on the two areas. */
   within_km?: number;
+  /** Why they come early: those of the caller's interests that they have too. */
+  shared?: string[];
 }
 
 /** NearbyChanged says that the user has shown or hidden themselves. It does not say where, because events stay. */
@@ -3565,6 +3634,74 @@ export interface Unpinned {
   /** Seq of the message; 0: all messages were unpinned. */
   seq?: number;
 }
+
+export interface PutPlaceRequest {
+  request_id?: string;
+  conversation_id: number;
+  /** Degrees. Both are rounded to five decimals, which is about a metre. */
+  latitude?: number;
+  longitude?: number;
+  /** It goes from the map then, in Unix milliseconds, within a year; 0: never. */
+  until?: number;
+}
+
+export type PutPlaceResponse = Record<string, never>;
+
+export interface RemovePlaceRequest {
+  request_id?: string;
+  conversation_id: number;
+}
+
+export type RemovePlaceResponse = Record<string, never>;
+
+export interface GetPlaceRequest {
+  conversation_id: number;
+}
+
+export interface GetPlaceResponse {
+  /** Absent: it is not on the map, or does not exist. */
+  place?: Place;
+}
+
+export interface AroundPlacesRequest {
+  /** The low 52 bits of an H3 cell of resolution 5: the last 13 of its hexadecimal digits. */
+  district: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 50 is the default and the maximum. */
+  limit?: number;
+}
+
+export interface AroundPlacesResponse {
+  /** Those with most members first, roughly. One that grows or shrinks between two pages may be in both or in neither. */
+  places?: Place[];
+  /** Empty: this is the last page. A page that is short need not be. */
+  cursor?: string;
+}
+
+export type OwnPlacesRequest = Record<string, never>;
+
+export interface OwnPlacesResponse {
+  conversation_ids?: number[];
+}
+
+/** A Place is what everybody can know of a conversation on the map. */
+export interface Place {
+  conversation_id?: number;
+  type?: ConversationType;
+  name?: string;
+  members?: number;
+  latitude?: number;
+  longitude?: number;
+  /** Unix milliseconds; 0: it stays. */
+  until?: number;
+}
+
+/**
+ * PlaceChanged says that the conversation was put on the map, moved or taken off. It does not say where, because events
+ * stay: ask Places.Get.
+ */
+export type PlaceChanged = Record<string, never>;
 
 export interface CreatePollRequest {
   conversation_id: number;

@@ -1,0 +1,154 @@
+package nearby
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxTags is the number of interests of a person. With more, everybody would match.
+	maxTags = 20
+	// maxTagChars is enough for three words. Longer tags would never be the same as somebody else's.
+	maxTagChars = 30
+	// maxTagBytes bounds a tag before it is normalised, which can make it 18 times as long.
+	maxTagBytes = 256
+)
+
+var (
+	maxAdded = entity.NewCount("interests_per_day", 2*maxTags, entity.Setting[int]{Unit: "tags", Least: maxTags, Most: 1000,
+		About: "bounds the interests that somebody can add in a day, and so how many of those of people nearby one account can guess."})
+
+	matching = entity.NewPurpose("interests", 1, "to show you and people nearby which interests you share", offered)
+
+	interests = entity.OneRow[pb.OwnInterests]()
+	added     = entity.OneRow[pb.AddedInterests]()
+)
+
+func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	if err := requireAdult(tx); len(req.Tags) > 0 && err != nil {
+		return nil, err
+	}
+	if len(req.Tags) > 0 && !user.Consented(tx, matching) {
+		return nil, entity.Errorf(entity.Denied, "agree first that people nearby learn which interests they share with you (Consents.Give)")
+	}
+	tags, err := plainTags(req.Tags)
+	if err != nil {
+		return nil, err
+	}
+	old, _ := interests.Get(tx)
+	if err := countAdded(tx, len(tags)-len(common(tags, old.GetInterests()))); err != nil {
+		return nil, err
+	}
+	keepInterests(tx, tags, old.GetPaused())
+	return &pb.SetInterestsResponse{}, nil
+}
+
+// plainTags returns tags as they are compared. No error repeats one: errors are logged.
+func plainTags(given []string) (tags []string, err error) {
+	if len(given) > maxTags {
+		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d interests", maxTags)
+	}
+	for _, text := range given {
+		tag := plain(text[:min(len(text), maxTagBytes)])
+		switch {
+		case len(text) > maxTagBytes || utf8.RuneCountInString(tag) > maxTagChars:
+			return nil, entity.Errorf(entity.TooLarge, "an interest has at most %d characters", maxTagChars)
+		case tag == "" || strings.ContainsFunc(tag, unicode.IsControl):
+			return nil, entity.Errorf(entity.Invalid, "an interest must not be empty or contain control characters")
+		case !slices.Contains(tags, tag):
+			tags = append(tags, tag)
+		}
+	}
+	return tags, nil
+}
+
+// plain does not change its own result, so a client can send back what it has got.
+func plain(text string) string {
+	lower := norm.NFKC.String(strings.ToLower(norm.NFKC.String(text)))
+	return strings.TrimLeft(strings.Join(strings.Fields(lower), " "), "# ")
+}
+
+// common returns those of some tags that others have too, in the order of the first. The order of the others is not told.
+func common(tags, others []string) (both []string) {
+	for _, tag := range tags {
+		if slices.Contains(others, tag) {
+			both = append(both, tag)
+		}
+	}
+	return both
+}
+
+func countAdded(tx *entity.Tx, tags int) error {
+	ration, row := user.Ration(maxAdded.Of(tx)), added.Edit(tx)
+	for range tags {
+		if ration.UsedUp(tx.Now(), row.CountsUntil) {
+			return entity.Errorf(entity.TooLarge, "you can add at most %d interests a day", ration)
+		}
+		row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
+	}
+	if tags > 0 {
+		added.Put(tx, row)
+	}
+	return nil
+}
+
+func keepInterests(tx *entity.Tx, tags []string, paused bool) {
+	switch old, _ := interests.Get(tx); {
+	case slices.Equal(old.GetInterests(), tags) && old.GetPaused() == paused:
+		return
+	case len(tags) == 0 && !paused:
+		interests.Delete(tx)
+	default:
+		interests.Put(tx, &pb.OwnInterests{Interests: tags, Paused: paused})
+	}
+	tx.Emit(&pb.InterestsChanged{})
+}
+
+func pauseInterests(tx *entity.Tx, req *pb.PauseInterestsRequest) (*pb.PauseInterestsResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	keepInterests(tx, interests.Edit(tx).Interests, req.Paused)
+	return &pb.PauseInterestsResponse{}, nil
+}
+
+func getInterests(v *entity.View, _ *pb.GetInterestsRequest) (*pb.GetInterestsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	row, _ := interests.Get(v)
+	return &pb.GetInterestsResponse{Tags: slices.Clone(row.GetInterests()), Paused: row.GetPaused()}, nil
+}
+
+// matched returns the tags by which the user is matched. They must not be changed.
+func matched(v *entity.View) []string {
+	if row, ok := interests.Get(v); ok && !row.Paused && user.Consented(v, matching) {
+		return row.Interests
+	}
+	return nil
+}
+
+func matchingWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+	if said.Purpose == matching.Name {
+		keepInterests(tx, nil, interests.Edit(tx).Paused)
+	}
+	return nil
+}
+
+func tooYoungToMatch(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if user.Minor(tx) {
+		keepInterests(tx, nil, interests.Edit(tx).Paused)
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package places
+
+import (
+	"cmp"
+	"math/bits"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+// pageSize is the number of places in a page. Each is a query.
+const pageSize = 50
+
+var inDistrict = entity.TableBy[pb.DistrictPlaceKey]()
+
+// rankOf orders a district: the rank falls by one each time that the members double. So groups that nobody has joined come
+// last. A district has no limit, because whoever filled it first would keep everybody else out.
+func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(members)) }
+
+func districtOf(tx *entity.Tx, row *pb.Placed) entity.Ref {
+	return entity.Cell(tx.Self().Tenant, geo.At(pointOf(row), geo.Coarsest).District())
+}
+
+func tellDistrict(tx *entity.Tx, row *pb.Placed, gone bool) {
+	if row != nil {
+		tx.Tell(districtOf(tx, row), &pb.EnterPlaceRequest{ConversationId: tx.Self().ID, Rank: row.Rank, Gone: gone})
+	}
+}
+
+func enter(tx *entity.Tx, req *pb.EnterPlaceRequest) (*pb.EnterPlaceResponse, error) {
+	if key := (pb.DistrictPlaceKey{Rank: req.Rank, Conversation: req.ConversationId}); req.Gone {
+		inDistrict.Delete(tx, key)
+	} else {
+		inDistrict.Put(tx, key, &pb.DistrictPlace{})
+	}
+	return &pb.EnterPlaceResponse{}, nil
+}
+
+func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesResponse, error) {
+	if err := requireReader(v); err != nil {
+		return nil, err
+	}
+	if !geo.IsDistrict(req.District) {
+		return nil, entity.Errorf(entity.Invalid, "district must be the low 52 bits of an H3 cell of resolution %d", geo.Coarsest)
+	}
+	last, limit, err := paging(v, req)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.AroundPlacesResponse{}
+	for key := range inDistrict.ScanAfter(v, nil, last) {
+		if limit--; limit < 0 {
+			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "." + entity.Cursor(last.Conversation)
+			break
+		}
+		last = key
+		// A damaged conversation is left out, and so is one that has moved to another district.
+		said, _ := entity.Ask[*pb.GetPlaceResponse](v, &pb.GetPlaceRequest{ConversationId: key.Conversation})
+		if p := said.GetPlace(); p != nil && geo.At(geo.Point{Lat: p.Latitude, Lng: p.Longitude}, geo.Coarsest).District() == req.District {
+			resp.Places = append(resp.Places, p)
+		}
+	}
+	return resp, nil
+}
+
+func requireReader(v *entity.View) error {
+	if v.Caller().IsTenant() {
+		return requireOffered(v)
+	}
+	_, err := entity.Ask[*pb.OwnPlacesResponse](v, &pb.OwnPlacesRequest{})
+	return err
+}
+
+// paging is entity.Paging for a cursor with two numbers.
+func paging(v *entity.View, req *pb.AroundPlacesRequest) (last pb.DistrictPlaceKey, limit int, err error) {
+	first, second, _ := strings.Cut(req.Cursor, ".")
+	rank, limit, err := entity.Paging(v, first, min(cmp.Or(req.Limit, pageSize), pageSize))
+	id, _, err2 := entity.Paging(v, second, 0)
+	return pb.DistrictPlaceKey{Rank: uint32(rank), Conversation: id}, limit, cmp.Or(err, err2)
+}

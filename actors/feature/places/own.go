@@ -1,0 +1,95 @@
+package places
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var maxOwn = entity.NewCount("places_per_person", 5, entity.Setting[int]{Unit: "conversations", Least: 1, Most: 200,
+	About: "bounds the groups and channels that one person has on the map at a time. 5: more are usually advertising."})
+
+// Only tells from the conversations change these rows, so in the end they agree.
+var owned = entity.TableBy[pb.OwnPlaceKey]()
+
+func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) {
+	if err := cmp.Or(user.RequireSelf(v), requireOffered(v), requireFit(v)); err != nil {
+		return nil, err
+	}
+	return &pb.OwnPlacesResponse{ConversationIds: ownPlaces(v)}, nil
+}
+
+// requireFit returns an error if the user cannot use the map. It leads to strangers, and to where they meet.
+func requireFit(v entity.Viewer) error {
+	if user.Minor(v) {
+		return entity.Errorf(entity.Denied, "the map is only for adults")
+	}
+	if first := user.Required(v); first != "" {
+		return entity.Errorf(entity.Denied, "%s", first)
+	}
+	return nil
+}
+
+func ownPlaces(v entity.Viewer) (ids []uint64) {
+	for key := range owned.Scan(v, nil) {
+		ids = append(ids, key.Conversation)
+	}
+	return ids
+}
+
+// requireRoom returns an error if the caller cannot have this conversation as a place.
+func requireRoom(tx *entity.Tx) error {
+	has, err := entity.Ask[*pb.OwnPlacesResponse](tx, &pb.OwnPlacesRequest{})
+	if err != nil {
+		return err
+	}
+	if most := maxOwn.Of(tx); len(has.ConversationIds) >= most && !slices.Contains(has.ConversationIds, tx.Self().ID) {
+		return entity.Errorf(entity.TooLarge, "you can have at most %d groups and channels on the map", most)
+	}
+	return nil
+}
+
+func userOf(tx *entity.Tx, row *pb.Placed) entity.Ref {
+	return entity.User(tx.Self().Tenant, row.UserId)
+}
+
+func tellUser(tx *entity.Tx, row *pb.Placed, gone bool) {
+	if row != nil {
+		tx.Tell(userOf(tx, row), &pb.CountPlaceRequest{ConversationId: tx.Self().ID, Gone: gone})
+	}
+}
+
+// count checks again what Put has asked, because calls at the same moment all get the same answer.
+func count(tx *entity.Tx, req *pb.CountPlaceRequest) (*pb.CountPlaceResponse, error) {
+	key := pb.OwnPlaceKey{Conversation: req.ConversationId}
+	switch {
+	case req.Gone:
+		owned.Delete(tx, key)
+	case requireFit(tx) != nil || len(ownPlaces(tx)) >= maxOwn.Of(tx):
+		giveUp(tx, req.ConversationId)
+	default:
+		owned.Put(tx, key, &pb.OwnPlace{})
+	}
+	return &pb.CountPlaceResponse{}, nil
+}
+
+func giveUp(tx *entity.Tx, conversations ...uint64) {
+	for _, id := range conversations {
+		tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.SettlePlaceRequest{Unfit: tx.Self().ID})
+	}
+}
+
+func restricted(tx *entity.Tx, _ *pb.UserRestricted) error {
+	giveUp(tx, ownPlaces(tx)...)
+	return nil
+}
+
+func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if user.Minor(tx) {
+		giveUp(tx, ownPlaces(tx)...)
+	}
+	return nil
+}

@@ -1,0 +1,240 @@
+// Package places puts open groups and channels on the map, where every adult can find them.
+//
+// The conversation's own row says where it is (places.go). A district knows which conversations may be there, and each
+// answer asks them (district.go). Each place is that of the admin who has put it there, and one person has few (own.go).
+package places
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+// Feature is public places. The feature nearby has the rules of districts.
+var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
+	entity.Command(put),
+	entity.Command(remove),
+	entity.Query(get),
+	entity.Command(settle),
+	entity.After(changed[*pb.GroupChanged]),
+	entity.After(changed[*pb.RoleChanged]),
+	entity.After(changed[*pb.AdminsChanged]),
+	entity.After(changes[*pb.MemberLeft]),
+	entity.After(changes[*pb.MemberRemoved]),
+	entity.After(changes[*pb.SubscriberLeft]),
+	entity.After(changes[*pb.GroupDissolved]),
+	entity.Before(changes[*pb.InviteRequest]), // In a channel no event says that somebody has come.
+	entity.Before(changes[*pb.InviteAllRequest]),
+	entity.Before(joins),
+	entity.Before(forgotten),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Command(enter),
+	entity.Query(around),
+
+	entity.Query(own),
+	entity.Command(count),
+	entity.After(restricted),
+	entity.After(ageChanged),
+}}
+
+var offered = entity.NewSwitch("places", false, entity.Setting[bool]{
+	In:    map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
+	About: "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
+
+const (
+	// furthest bounds how far ahead the end of a place can be. A later time is a mistake, such as microseconds.
+	furthest = 366 * 24 * time.Hour
+	// perDegree is the number of steps to which a degree is rounded. More decimals would only tell which device has made them.
+	perDegree = 1e5
+)
+
+var placed = entity.OneRow[pb.Placed]()
+
+func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
+	if err := cmp.Or(requireOffered(tx), requireAdmin(tx)); err != nil {
+		return nil, err
+	}
+	info := conversation.Of(tx)
+	row := &pb.Placed{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
+	switch {
+	case info.JoinRule != pb.JoinRule_OPEN:
+		return nil, entity.Errorf(entity.Denied, "only a group or a channel that anybody may join can be on the map")
+	case !pointOf(row).Valid():
+		return nil, entity.Errorf(entity.Invalid, "latitude must be from -90 to 90, and longitude from -180 to 180")
+	case pointOf(row) == geo.Point{}:
+		return nil, entity.Errorf(entity.Invalid, "latitude and longitude are missing")
+	case req.Until != 0 && (req.Until <= tx.Now().UnixMilli() || req.Until > tx.Now().Add(furthest).UnixMilli()):
+		return nil, entity.Errorf(entity.Invalid, "a place must end in the future, and within a year")
+	}
+	if err := requireRoom(tx); err != nil {
+		return nil, err
+	}
+	if old, _ := placed.Get(tx); !proto.Equal(old, row) {
+		keep(tx, row)
+		tx.EmitUnsigned(&pb.PlaceChanged{})
+	}
+	return &pb.PutPlaceResponse{}, nil
+}
+
+func requireOffered(v entity.Viewer) error {
+	if !offered.Of(v) {
+		return entity.Errorf(entity.Unsupported, "places are not offered here")
+	}
+	return nil
+}
+
+func requireAdmin(tx *entity.Tx) error {
+	me, err := conversation.RequireMember(tx)
+	if err != nil {
+		return err
+	}
+	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
+		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
+	}
+	return conversation.RequireRole(me, pb.Role_ADMIN, "change what is on the map")
+}
+
+// rounded never returns -0, which a row has in memory and loses on the disk.
+func rounded(degrees float64) float64 { return math.Round(degrees*perDegree)/perDegree + 0 }
+
+func pointOf(row *pb.Placed) geo.Point { return geo.Point{Lat: row.Latitude, Lng: row.Longitude} }
+
+// remove also works where places are no longer offered.
+func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, error) {
+	if err := requireAdmin(tx); err != nil {
+		return nil, err
+	}
+	if placed.Has(tx) {
+		keep(tx, nil)
+		announce(tx)
+	}
+	return &pb.RemovePlaceResponse{}, nil
+}
+
+// get does not wait for timers and tells, so a place is in no answer from the commit on that ends it.
+func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) {
+	row, ok := placed.Get(v)
+	if !ok || !offered.Of(v) || !holds(v, row) {
+		return &pb.GetPlaceResponse{}, nil
+	}
+	info := conversation.Of(v)
+	return &pb.GetPlaceResponse{Place: &pb.Place{
+		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members,
+		Latitude: row.Latitude, Longitude: row.Longitude, Until: row.Until,
+	}}, nil
+}
+
+// holds reports whether a place may stay. A dissolved conversation has no admins.
+func holds(v entity.Viewer, row *pb.Placed) bool {
+	by, _ := conversation.Member(v, row.UserId)
+	return by.GetRole() >= pb.Role_ADMIN && conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN && (row.Until == 0 || row.Until > v.Now().UnixMilli())
+}
+
+// settle may run early.
+func settle(tx *entity.Tx, req *pb.SettlePlaceRequest) (*pb.SettlePlaceResponse, error) {
+	if req.Gone {
+		announce(tx)
+	}
+	review(tx, req.Unfit)
+	return &pb.SettlePlaceResponse{}, nil
+}
+
+// review ends a place that cannot stay, or that of an unfit user, and gives any other its rank.
+func review(tx *entity.Tx, unfit uint64) {
+	switch row, ok := placed.Get(tx); {
+	case !ok:
+	case !holds(tx, row) || userOf(tx, row).ID == unfit:
+		keep(tx, nil)
+		announce(tx)
+	default:
+		row = row.CloneVT()
+		row.Rank = rankOf(conversation.Of(tx).Members)
+		keep(tx, row)
+	}
+}
+
+func announce(tx *entity.Tx) {
+	if info := conversation.Of(tx); info.GetMembers() > 0 && info.DissolvedAt == 0 {
+		tx.EmitUnsigned(&pb.PlaceChanged{})
+	}
+}
+
+// keep stores the row, or deletes it for nil. It tells districts and users what is new to them, and sets the timer.
+func keep(tx *entity.Tx, row *pb.Placed) {
+	old, _ := placed.Get(tx)
+	if old.GetUserId() != row.GetUserId() {
+		tellUser(tx, old, true)
+		tellUser(tx, row, false)
+	}
+	if old == nil || row == nil || old.Rank != row.Rank || districtOf(tx, old) != districtOf(tx, row) {
+		tellDistrict(tx, old, true)
+		tellDistrict(tx, row, false)
+	}
+	if row == nil {
+		placed.Delete(tx)
+	} else if !proto.Equal(old, row) {
+		placed.Put(tx, row)
+	}
+	if row.GetUntil() != 0 {
+		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.SettlePlaceRequest{})
+	} else if old.GetUntil() != 0 {
+		tx.CancelTold(nil, &pb.SettlePlaceRequest{})
+	}
+}
+
+// changed runs after an event that is emitted when the rows have changed.
+func changed[E entity.Message](tx *entity.Tx, _ E) error {
+	review(tx, 0)
+	return nil
+}
+
+// changes runs before the rows change, so it leaves the work to the next Step.
+func changes[M entity.Message](tx *entity.Tx, _ M) error {
+	if placed.Has(tx) {
+		tx.Continue(&pb.SettlePlaceRequest{})
+	}
+	return nil
+}
+
+func joins(tx *entity.Tx, _ *pb.JoinRequest) error {
+	if row, ok := placed.Get(tx); ok && row.Rank != rankOf(conversation.Of(tx).Members+1) {
+		tx.Continue(&pb.SettlePlaceRequest{})
+	}
+	return nil
+}
+
+// forgotten takes the place of an erased person off the map. They have had their last event, and are a member until
+// this Step ends, so the others learn it in the next.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	if row, ok := placed.Get(tx); ok && userOf(tx, row).ID == req.User {
+		tellDistrict(tx, row, true)
+		placed.Delete(tx)
+		tx.CancelTold(nil, &pb.SettlePlaceRequest{})
+		tx.Continue(&pb.SettlePlaceRequest{Gone: true})
+	}
+	return nil
+}
+
+func check(v *entity.View, report func(string)) {
+	row, ok := placed.Get(v)
+	if !ok {
+		return
+	}
+	if conversation.Of(v).GetJoinRule() != pb.JoinRule_OPEN {
+		report("it is on the map, and not open")
+	}
+	if by, _ := conversation.Member(v, row.UserId); by == nil {
+		report("it was put on the map by somebody who has never been a member")
+	}
+	if !pointOf(row).Valid() {
+		report("its place is not on the earth")
+	}
+}

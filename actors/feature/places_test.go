@@ -1,0 +1,159 @@
+package feature_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo"
+)
+
+func (s *server) puts(who string, id uint64, at geo.Point, until int64) {
+	s.t.Helper()
+	do[*pb.PutPlaceResponse](s, caller(1, who), "Places.Put", &pb.PutPlaceRequest{ConversationId: id, Latitude: at.Lat, Longitude: at.Lng, Until: until})
+}
+
+// around returns all pages of the district of a point.
+func (s *server) around(at geo.Point, limit uint32) (all []*pb.Place) {
+	s.t.Helper()
+	for req := (&pb.AroundPlacesRequest{District: geo.At(at, geo.Coarsest).District(), Limit: limit}); ; {
+		page := do[*pb.AroundPlacesResponse](s, caller(1, "stranger"), "Places.Around", req)
+		if all, req.Cursor = append(all, page.Places...), page.Cursor; req.Cursor == "" {
+			return all
+		}
+	}
+}
+
+func (s *server) joins(who string, id uint64) {
+	s.t.Helper()
+	do[*pb.JoinResponse](s, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: id})
+}
+
+func (s *server) openChannel(c entity.Caller) uint64 {
+	s.t.Helper()
+	return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
+}
+
+func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
+	me, owner := caller(1, ann), caller(1, "owner")
+	for name, ends := range map[string]func(s *server, id uint64){
+		"removed":      func(s *server, id uint64) { s.try(owner, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: id}) },
+		"time is over": func(s *server, _ uint64) { s.passes(time.Hour) },
+		"closed": func(s *server, id uint64) {
+			s.try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
+		},
+		"dissolved":  func(s *server, id uint64) { s.try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) },
+		"she leaves": func(s *server, id uint64) { s.try(me, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) },
+		"she is removed": func(s *server, id uint64) {
+			s.try(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: ann})
+		},
+		"she is no admin": func(s *server, id uint64) {
+			s.try(owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_MEMBER})
+		},
+		"she is a minor": func(s *server, _ uint64) {
+			policy, _ := entity.Profile("dev")
+			user.AskAge.Set(&policy, true)
+			s.Policy(policy)
+			s.try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
+		},
+		"she is erased": func(s *server, _ uint64) {
+			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+			s.deleteAccount(me)
+		},
+	} {
+		for kind, open := range map[string]func(*server, entity.Caller) uint64{"group": (*server).openGroup, "channel": (*server).openChannel} {
+			t.Run(kind+", "+name, func(t *testing.T) {
+				s := newServer(t)
+				id := open(s, owner)
+				s.joins(ann, id)
+				do[*pb.SetRoleResponse](s, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_ADMIN})
+				s.puts(ann, id, louvre, s.Now().Add(time.Hour).UnixMilli())
+				rows := func() (tables []string) {
+					_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+						if table, _ := s.reg.TableOf(key); strings.Contains(table, "Place") {
+							tables = append(tables, table)
+						}
+						return true
+					})
+					return tables
+				}
+				point, told := binary.LittleEndian.AppendUint64(nil, math.Float64bits(louvre.Lat)), 0
+				if len(rows()) != 3 || !s.anyRowHas(point) {
+					t.Fatalf("the place has the rows %v", rows())
+				}
+				s.Heard = func(e *entity.Event) {
+					if e.Type.Name == "PlaceChanged" || e.Type.Name == "GroupDissolved" {
+						told++
+					}
+				}
+				if ends(s, id); len(rows()) > 0 || s.anyRowHas(point) || told != 1 {
+					t.Errorf("rows of %v are left, one has the point: %v, and the members were told %d times", rows(), s.anyRowHas(point), told)
+				}
+			})
+		}
+	}
+}
+
+func TestAPlaceIsInTheCopyOfWhoHasPutItAndOfNobodyElse(t *testing.T) {
+	s := newStreet(t)
+	do[*pb.DeclareAgeResponse](s.server, caller(1, ann), "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1980-06-01"})
+	s.puts(ann, s.team, louvre, 0)
+	for who, want := range map[string]bool{ann: true, "member": false} {
+		if got := strings.Contains(fmt.Sprint(s.copyFor(caller(1, who))), "48.861"); got != want {
+			t.Errorf("the copy for %s has the point: %v", who, got)
+		}
+	}
+}
+
+func TestGroupsThatNobodyHasJoinedComeLastInTheirDistrict(t *testing.T) {
+	s := newServer(t)
+	for i := range 60 {
+		spammer := fmt.Sprint("spammer", i/5)
+		s.puts(spammer, s.openGroup(caller(1, spammer)), louvre, 0)
+	}
+	joined, invited, left := s.openGroup(caller(1, ann)), s.openChannel(caller(1, ann)), s.openChannel(caller(1, ann))
+	var guests []string
+	for i := range 8 {
+		guests = append(guests, fmt.Sprint("guest", i))
+		s.openDirect(caller(1, ann), caller(1, guests[i]))
+		s.joins(guests[i], left)
+	}
+	for _, id := range []uint64{joined, invited, left} {
+		s.puts(ann, id, louvre, 0)
+	}
+	do[*pb.InviteResponse](s, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: invited, UserIds: guests[:4]})
+	for i, guest := range guests {
+		if s.joins(guest, joined); i > 0 {
+			do[*pb.LeaveResponse](s, caller(1, guest), "Groups.Leave", &pb.LeaveRequest{ConversationId: left})
+		}
+	}
+	for _, limit := range []uint32{0, 1, 7, 1000} {
+		var ids []uint64
+		for _, p := range s.around(louvre, limit) {
+			ids = append(ids, p.ConversationId)
+		}
+		if len(ids) != 63 || len(slices.Compact(slices.Sorted(slices.Values(ids)))) != 63 || !slices.Equal(ids[:3], []uint64{joined, invited, left}) {
+			t.Errorf("pages of %d have %v, want 63 that begin with %d, %d and %d", limit, ids, joined, invited, left)
+		}
+	}
+}
+
+func TestAPlaceIsFoundAtThePolesAndFromBothSidesOfTheDateLine(t *testing.T) {
+	for at, from := range map[geo.Point]geo.Point{
+		{Lat: 90, Lng: 10}: {Lat: 90, Lng: -170}, {Lat: -90}: {Lat: -90, Lng: 99}, {Lat: -16.8, Lng: 180}: {Lat: -16.8, Lng: -180},
+		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362}, // The last is in a pentagon.
+	} {
+		s := newServer(t)
+		s.puts(ann, s.openGroup(caller(1, ann)), at, 0)
+		if got := s.around(from, 0); len(got) != 1 || math.Signbit(got[0].Longitude) {
+			t.Errorf("from %v the place at %v is %v", from, at, got)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// spots are points in two districts.
+var spots = []struct {
+	latitude, longitude float64
+	district            uint64
+}{{48.861, 2.336, 557755190476799}, {48.862, 2.337, 557755190476799}, {69.633, 18.91, 157039036727295}}
+
+// settleDown plans that admins open a conversation and put it on the map, that they may take it off again,
+// and that somebody looks there.
+func (d *driver) settleDown() {
+	groups := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group || t.empty() })
+	if len(groups) == 0 {
+		return
+	}
+	d.talk = groups[d.w.rng.IntN(len(groups))]
+	for _, user := range d.shuffled() {
+		if d.talk.roles[user] < pb.Role_ADMIN {
+			continue
+		}
+		spot, until := spots[d.w.rng.IntN(len(spots))], int64(0)
+		if d.one(3) {
+			until = d.w.core.Now().Add(time.Duration(1+d.w.rng.IntN(600)) * time.Second).UnixMilli()
+		}
+		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.talk.ref.ID, JoinRule: pb.JoinRule_OPEN})
+		d.plan(user, "Places.Put", &pb.PutPlaceRequest{ConversationId: d.talk.ref.ID, Latitude: spot.latitude, Longitude: spot.longitude, Until: until})
+		d.pause()
+		if d.one(4) {
+			d.plan(user, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: d.talk.ref.ID})
+		}
+		d.plan(d.pick(people...), "Places.Around", &pb.AroundPlacesRequest{District: spot.district})
+	}
+}
+
+func (o *oracle) wrongPlaces(c *entity.Call, reply *pb.AroundPlacesResponse) string {
+	for _, p := range reply.Places {
+		if t := o.conversations[entity.Conversation(c.To.Tenant, p.ConversationId)]; t == nil || !t.group || t.empty() {
+			return fmt.Sprintf("%d is no group or channel of this tenant that has members", p.ConversationId)
+		}
+	}
+	return ""
+}
+
+// comparePlaces checks at the end that each place is once in a district, under its rank, and is counted for an admin
+// of its conversation. Districts and users must have no others.
+func (d *driver) comparePlaces() {
+	var placed, listed, ranked, counted []string
+	err := d.w.check.durable.Scan(nil, nil, false, func(key, val []byte) bool {
+		const keyAt = 17 // After the entity and the number of the table.
+		ref := entity.RefOfKey(key)
+		switch table, _ := d.w.reg.TableOf(key); table { // A key that is invalid fails another check.
+		case "Placed":
+			row := &pb.Placed{}
+			_ = row.UnmarshalVT(val) // So does a row.
+			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))
+			if t := d.w.check.oracle.conversations[ref]; !t.present(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {
+				d.w.fail("%s is the place of %s, who is no admin", ref, row.UserId)
+			}
+		case "DistrictPlace":
+			k, _ := pb.DistrictPlaceKey{}.TakeFrom(key[keyAt:])
+			listed = append(listed, fmt.Sprint(entity.Conversation(ref.Tenant, k.Conversation), k.Rank))
+		case "OwnPlace":
+			k, _ := pb.OwnPlaceKey{}.TakeFrom(key[keyAt:])
+			counted = append(counted, fmt.Sprint(entity.Conversation(ref.Tenant, k.Conversation), ref))
+		}
+		return true
+	})
+	for _, list := range [][]string{placed, listed, ranked, counted} {
+		slices.Sort(list)
+	}
+	if err != nil || !slices.Equal(listed, ranked) || !slices.Equal(counted, placed) {
+		d.w.fail("districts have the places %q, want %q; users have %q, want %q (%v)", listed, ranked, counted, placed, err)
+	}
+}
