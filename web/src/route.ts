@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 export type Route =
   | { at: 'chats' }
   | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
-  | { at: 'nearby' }
+  | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
 
@@ -13,7 +13,7 @@ const read = (): Route => {
   const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
   if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
-  if (at === 'nearby') return { at };
+  if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
   } catch { /* A broken address is like an unknown one. */ }

@@ -212,10 +212,90 @@ story('nearby: a long list comes in pages, and the rule in the privacy settings 
   await until(55, async () => { await ann.passes(0); return ann.within(2).count(); });
   await ann.page.getByRole('link', { name: 'Who can see you nearby' }).click();
   await ann.presses('Your area, in Nearby');
+  await ann.page.getByRole('radio', { name: 'People you chat with You have a direct chat with each other' }).waitFor();
   await ann.page.getByRole('radio', { name: /^Nobody/ }).check();
   await ann.presses('Done');
   await ann.page.getByRole('link', { name: /^Nearby/ }).click();
   await ann.finds('Nobody is shown nearby');
+});
+
+story('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (world) => {
+  const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
+  const [ann, bob, cat] = [await visitor(world, 'Ann', park), await visitor(world, 'Bob', home), await world.reader('Cat')];
+  const { conversation_id: news } = await cat.call('Channels.Create', { request_id: 'news', name: 'Fjord news', public: true });
+  await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
+  const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
+  await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
+  await ann.finds('Only for a chat that anybody may join');
+  await ann.call('Groups.Change', { conversation_id, join_rule: 'OPEN' });
+  await ann.presses('Place on the map');
+  await ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).fill('the park');
+  await ann.presses('Put on the map');
+  await ann.finds('Enter two numbers');
+  await ann.presses('Use my position');
+  await until('59.91712, 10.72746', () => ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue());
+  await ann.presses('Put on the map');
+  await ann.finds('All adults can find this chat at 59.91712, 10.72746');
+
+  await bob.context.addInitScript({ path: axe });
+  await bob.page.getByRole('link', { name: 'Places' }).click();
+  await bob.page.reload();
+  await bob.presses('Find places near me');
+  const listed = bob.page.getByRole('list', { name: 'Places' }).getByRole('link');
+  const lines = async () => (await listed.allInnerTexts()).map((text) => text.split('\n').slice(-2).join(': '));
+  await until(['Chess in the park: 1 km · 1 member', 'Fjord news: 9 km · 1 subscriber'], lines);
+  assert.deepEqual(await bob.page.evaluate(barriers), []);
+  await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
+  await bob.presses('Join');
+  await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
+  await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);
+  await bob.finds('All adults can find this chat at');
+  assert.equal(await bob.page.getByRole('button', { name: 'Place on the map' }).count(), 0);
+
+  await ann.presses('Place on the map');
+  await ann.presses('Take off the map');
+  await until(0, () => bob.page.getByText('All adults can find this chat').count());
+  await bob.page.goto(`${bob.link.url}/#/nearby/places`);
+  await until(['Fjord news: 9 km · 1 subscriber'], lines);
+  assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
+  assert.deepEqual(bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))), []);
+});
+
+story('nearby: who shares interests comes first and the card says why, until matching is off', async (world) => {
+  const [square, suburb] = [at(50.0875, 14.4213), at(50.0755, 14.4578)]; // In Prague.
+  const ann = await visitor(world, 'Ann', square);
+  await stands(await world.reader('Bob'), square);
+  const cat = await stands(await world.reader('Cat'), suburb);
+  await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
+  await cat.call('Interests.Set', { tags: ['chess', 'knitting', 'night walks'] });
+  await ann.context.addInitScript({ path: axe });
+  await ann.page.reload();
+  await ann.showsUp();
+  await lists(ann, 5, ['Cat']);
+  await ann.presses('Your interests');
+  await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#Chess, Night  Walks, tea');
+  await ann.presses('Agree and save');
+  const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
+  await until(['Cat / Within 5 km / You both like: chess, night walks'], async () => (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')));
+  await lists(ann, 2, ['Bob']);
+  await lists(ann, 5, []);
+
+  await ann.presses('Your interests');
+  await ann.presses('Remove chess');
+  await ann.call('Interests.Set', { tags: ['chess', 'night walks', 'knitting'] }); // On another device.
+  await ann.page.getByRole('button', { name: 'Remove knitting' }).waitFor();
+  assert.deepEqual(await ann.page.evaluate(barriers), []);
+  await ann.presses('Save');
+  await ann.finds('You both like: night walks, knitting');
+  await ann.presses('Your interests');
+  await ann.page.getByRole('switch', { name: 'Match by interests' }).uncheck();
+  await ann.presses('Close');
+  await lists(ann, 5, ['Cat']);
+  assert.deepEqual((await cat.call('Nearby.Find')).people.filter((p) => p.shared), []);
+
+  await ann.page.goto(`${ann.link.url}/#/settings/terms`);
+  await ann.page.getByRole('switch', { name: 'Your interests, for people nearby' }).uncheck();
+  await until(undefined, async () => (await ann.call('Interests.Get')).tags);
 });
 
 for (const [view, [town, settings]] of Object.entries({

@@ -37,6 +37,14 @@ async function town(world, ann) {
     await person.call('Nearby.Show', { cell: latLngToCell(geolocation.latitude + Math.floor(i / 2) * 0.025, geolocation.longitude, 8) });
     all.push(person);
   }
+  for (const [i, p] of [ann, all[2], all[4]].entries()) {
+    await p.call('Consents.Give', { purpose: 'interests', version: 1 });
+    await p.call('Interests.Set', { tags: ['paddling', 'sourdough', 'кино на плёнке', 'old maps', 'night walks'].slice(0, 5 - 2 * i) });
+  }
+  for (const [i, name] of ['Harbour Paddlers', 'Night Walkers of the Left Bank and Friends', '巴黎山友会', 'Шахматы в саду', 'Film Club 35', 'Street news'].entries()) {
+    const { conversation_id } = await (i < 5 ? all[i].call('Groups.Create', { request_id: 'place', name, join_rule: 'OPEN' }) : all[i].call('Channels.Create', { request_id: 'place', name, public: true }));
+    await all[i].call('Places.Put', { conversation_id, latitude: geolocation.latitude + (i + 1) * 0.005 * Math.cos(i * 2.4 + 2), longitude: geolocation.longitude + (i + 1) * 0.008 * Math.sin(i * 2.4 + 2) });
+  }
   await ann.call('Profiles.Change', { request_id: 'face', first_name: 'Ann', last_name: 'Lindqvist', bio: 'Boats, bread and birds', avatar: '/art/ann.svg' });
   const [priya, tomas, elena, wang, max, sam] = all;
   const direct = await world.direct(ann, priya);
@@ -111,7 +119,7 @@ const screens = ({ ann, direct, group, channel, friend, contact, stranger, photo
   const offer = (files) => async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await choose(page, files, () => item(page, 'photo')); };
   const hidden = async (page) => { await ann.call('Consents.Withdraw', { purpose: 'nearby' }); await page.locator('.sharing.off').waitFor(); };
   const consent = async (page) => { await hidden(page); await page.locator('.sharing .main').click(); await page.locator('dialog').waitFor(); };
-  const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) .one').first().waitFor(); };
+  const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) li .one').first().waitFor(); };
   return {
     chats: ['#/'],
     direct: [`#/c/${direct}`],
@@ -160,7 +168,16 @@ const screens = ({ ann, direct, group, channel, friend, contact, stranger, photo
     nearby: ['#/nearby', shown],
     'nearby-time': ['#/nearby', async (page) => { await shown(page); await page.locator('.until').first().click(); }],
     'nearby-consent': ['#/nearby', consent],
+    'nearby-interests': ['#/nearby', (page) => page.locator('.one:has(.i-star)').click()],
+    'nearby-places': ['#/nearby', async (page) => { await shown(page); await page.locator('[href$="/places"]').click(); await page.locator('a.one').first().waitFor(); }],
     'nearby-hidden': ['#/nearby', hidden],
+    'nearby-places-ask': ['#/nearby', async (page) => { await hidden(page); await page.locator('[href$="/places"]').click(); }],
+    'nearby-places-here': ['#/nearby/places', async (page) => { await page.locator('[href$="/places"][aria-current]').waitFor(); await page.locator('.sharing button').click(); await page.locator('.ground .you').waitFor(); await page.locator('a.one').first().waitFor(); }],
+    'nearby-put': [`#/c/${group}/details`, async (page) => {
+      await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN' });
+      await ann.call('Places.Put', { conversation_id: group, latitude: 48.8584, longitude: 2.2945 });
+      await page.getByRole('button', { name: /48\.8584/ }).click();
+    }],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],

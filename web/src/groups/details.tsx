@@ -8,10 +8,12 @@ import type { GetGroupResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { forEver, mute } from '../dialogs/menu.ts';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Choice, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { useAutoDelete } from '../messages/autodelete.ts';
+import { offered } from '../nearby/own.ts';
 import { Portrait as Somebody } from '../profiles/person.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { Own } from '../people/followers.tsx';
@@ -73,6 +75,7 @@ function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
 function Group({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const group = useGroup(conversation);
+  const joinable = group.value?.join_rule === 'OPEN';
   useThere(d);
   return (
     <>
@@ -85,7 +88,8 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           <Quiet dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {group.value?.join_rule === 'OPEN' && <Link conversation={conversation} />}
+          {joinable && <Link conversation={conversation} />}
+          {group.value && (joinable || (isAdmin(d) && offered.value)) && <Lazy load={() => import('../nearby/put.tsx')} what="OnMap" props={{ conversation, admin: isAdmin(d), joinable }} quiet />}
           <Leave dialog={d} />
         </Rows>
         <Crowd dialog={d} group={group} />

@@ -1,8 +1,9 @@
-// Who is nearby: by distance, without counts or times. Nothing tells the page who has come or gone, so it asks.
+// Who is nearby: by shared interests and by distance, without counts or times. Nothing tells the page who has come or gone, so it asks.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
+import type { NearbyPerson } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Mark } from '../look/mark.tsx';
@@ -19,7 +20,7 @@ import { say } from './words.ts';
 const refreshEvery = 60_000;
 
 /** After these events the person sees other people. */
-const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged']);
+const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged', 'InterestsChanged']);
 
 export function List() {
   const pages = useSignal(1);
@@ -27,9 +28,13 @@ export function List() {
   if (!open.value) return <p class="note small soft">{say.listOffline}</p>;
   if (!found) return <ul class="folk"><Wait /></ul>;
   if ('code' in found) return <p class="note small wrong" role="alert">{found.passing ? say.listLater : found.message}</p>;
-  if (!found.rings.length) return <div class="nothing"><Icon name="people" /><h2>{say.nobody}</h2><p class="small soft">{say.nobodySays}</p></div>;
+  if (!found.rings.length && !found.alike.length) return <div class="nothing"><Icon name="people" /><h2>{say.nobody}</h2><p class="small soft">{say.nobodySays}</p></div>;
   return (
     <>
+      {found.alike.length > 0 && <section>
+        <h2 class="head">{say.alike}</h2>
+        <ul class="folk" aria-label={say.alike}>{found.alike.map((p) => <Row key={p.user_id} id={p.user_id!} why={p} />)}</ul>
+      </section>}
       {found.rings.map(([km, people]) => (
         <section key={km}>
           <h2 class="head">{say.within(km)}</h2>
@@ -41,12 +46,13 @@ export function List() {
   );
 }
 
-function Row({ id }: { id: string }) {
+function Row({ id, why }: { id: string; why?: NearbyPerson }) {
   const p = person(id);
   return (
     <li><button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
       <PersonFace id={id} size={44} />
-      <span class="grow"><span class="who"><b class="cut" dir="auto">{nameOf(p)}</b><Mark of={p} /></span>{p.bio && <span class="small soft cut" dir="auto">{p.bio}</span>}</span>
+      <span class="grow"><span class="who"><b class="cut" dir="auto">{nameOf(p)}</b><Mark of={p} /></span>
+        {why ? <><span class="small soft cut">{say.within(why.within_km!)}</span><span class="small why">{say.bothLike(why.shared!)}</span></> : p.bio && <span class="small soft cut" dir="auto">{p.bio}</span>}</span>
     </button></li>
   );
 }
@@ -62,7 +68,7 @@ function useFound(pages: number) {
       const turn = ++latest;
       if (document.hidden) { found.value = undefined; return; }
       const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: Refused) => no);
-      const strangers = 'code' in now ? [] : now.rings.flatMap(([, people]) => people).filter((id) => !met.current.has(id));
+      const strangers = 'code' in now ? [] : [...now.alike.map((p) => p.user_id!), ...now.rings.flatMap(([, people]) => people)].filter((id) => !met.current.has(id));
       await profiles(strangers); // Or their ids would stand there for a moment.
       for (const id of strangers) met.current.add(id);
       if (turn === latest) found.value = now;

@@ -46,6 +46,9 @@ export async function locate(wanted: () => boolean): Promise<string> {
   return cell;
 }
 
+/** position is for places, and is not remembered. It throws a Failure. */
+export const position = async () => ask().then(({ lat, lng }) => ({ latitude: lat, longitude: lng }));
+
 const ask = () => new Promise<Fix>((resolve, reject) => {
   if (!isSecureContext || !navigator.geolocation) return reject('noService');
   navigator.geolocation.getCurrentPosition(

@@ -1,10 +1,16 @@
-// The person's own area, in its true shape and size, among the cells around it. People are never drawn.
+// The person's own area, in its true shape and size, among the cells around it, and public places. People are never drawn.
 // There is no coast: that of Natural Earth is off by more than an area is wide (see ARCHITECTURE.md).
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { language, t } from '../text/all.ts';
+import type { Place } from '../api/types.gen.ts';
+import { Face } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { toChat } from '../route.ts';
+import { t } from '../text/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
+import { distance, howMany, type Around } from './places.tsx';
+import { km, pins, type Box, type Point } from './spots.ts';
 import { say } from './words.ts';
 
 /** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
@@ -13,43 +19,74 @@ const steps = Array.from({ length: 13 }, (_, i) => i - 6);
 const example: Outlines = { own: hexagon(0, 0), around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))) };
 
 /** The scale is the longest of these distances, in km, that has room in so many px. */
-const scale = { kms: [0.1, 0.2, 0.5, 1, 2, 5, 10, 20], px: 160 };
+const scale = { kms: [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20], px: 160 };
 
-export function AreaMap({ area }: { area?: string }) {
+/** A wide map has room for one of the nearest places in so many px. It shows from so few to so many px for a km. */
+const fit = { px: 100, least: 3, most: 3000 };
+
+interface Drawn { area: string; outlines?: Outlines; middle?: Point }
+
+/** AreaMap is about the person's area or, if it is wide, about the places around them. */
+export function AreaMap({ area, around, wide }: { area?: string; around?: Around; wide?: boolean }) {
   const box = useRef<HTMLElement>(null);
-  const room = useSignal(0); // The shorter side, in px.
-  const drawn = useSignal<{ area: string; outlines?: Outlines } | undefined>(undefined);
+  const size = useSignal<readonly [number, number]>([0, 0]); // In px.
+  const drawn = useSignal<Drawn | undefined>(undefined);
   useLayoutEffect(() => {
-    const watch = new ResizeObserver(([entry]) => { room.value = Math.min(entry!.contentRect.width, entry!.contentRect.height); });
+    const watch = new ResizeObserver(([entry]) => { size.value = [entry!.contentRect.width, entry!.contentRect.height]; });
     watch.observe(box.current!);
     return () => watch.disconnect();
   }, []);
   useEffect(() => {
-    if (area) import('./outlines.ts').then((m) => { drawn.value = { area, outlines: m.outlines(area) }; }, () => { drawn.value = { area }; });
+    if (area) import('./outlines.ts').then((m) => { drawn.value = { area, outlines: m.outlines(area), middle: m.middleOf(area) }; }, () => { drawn.value = { area }; });
   }, [area]);
   const ready = drawn.value?.area === area;
-  const outlines = area ? ready && drawn.value?.outlines : example;
+  const here = wide ? around?.here : undefined;
+  const { outlines, middle } = here ? { outlines: undefined, middle: here } : area ? (ready && drawn.value) || {} as Drawn : { outlines: example, middle: undefined };
+  const places = around?.found && 'places' in around.found ? around.found.places : [];
   return (
-    <figure class={`ground${area ? '' : ' nowhere'}`} ref={box}>
-      {outlines ? room.value > 0 && <Drawing outlines={outlines} room={room.value} real={Boolean(area)} /> : ready && <p class="nothing small soft">{t.notLoaded}</p>}
+    <figure class={`ground${area || here ? '' : ' nowhere'}`} ref={box}>
+      {outlines || middle
+        ? size.value[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size.value} wide={wide} />
+        : ready && <p class="nothing small soft">{t.notLoaded}</p>}
     </figure>
   );
 }
 
-function Drawing({ outlines: { own, around }, room, real }: { outlines: Outlines; room: number; real: boolean }) {
-  const radiusKm = Math.max(...own.map(([x, y]) => Math.hypot(x, y)));
-  const radius = Math.min(room * 0.24, 40 + room * 0.08); // In px.
-  const perKm = radius / radiusKm;
-  const path = (outline: Outline) => `M${outline.map((corner) => corner.map((km) => (km * perKm).toFixed(1))).join('L')}Z`;
-  const bar = scale.kms.findLast((km) => km * perKm <= scale.px) ?? scale.kms[0]!;
+/** What is drawn. Without outlines the middle is the person's position; without a middle the outlines are an example. */
+interface Scene { outlines?: Outlines; middle?: Point; places: readonly Place[]; size: readonly [number, number]; wide?: boolean }
+
+function Drawing({ outlines, middle, places, size, wide }: Scene) {
+  const zoom = useSignal(1);
+  const room = Math.min(...size);
+  const radiusKm = outlines ? Math.max(...outlines.own.map(([x, y]) => Math.hypot(x, y))) : 0.5;
+  const close = Math.min(room * 0.24, 40 + room * 0.08) / radiusKm;
+  const furthest = wide && middle ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p))) : 0;
+  const perKm = Math.max(fit.least, Math.min(close, (room / 2 - 36) / furthest)) * zoom.value;
+  const radius = outlines ? radiusKm * perKm : 8; // In px.
+  const path = (outline: Outline) => `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
+  const bar = scale.kms.findLast((far) => far * perKm <= scale.px) ?? scale.kms[0]!;
+  const [title, more] = !outlines ? [say.youAreHere, say.onlyThisPage] : middle ? [say.yourArea, say.thisMuch] : wide ? [say.noPlacesDrawn, say.noPlacesDrawnSays] : [say.noArea, say.noAreaSays];
+  const [right, bottom] = [size[0] / 2, size[1] / 2];
+  const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
+  const corners: Box[] = [[right - 64, -bottom, right, 108 - bottom], [right - 24 - bar * perKm, bottom - 50, right, bottom], [-right, -bottom, legend ? 240 - right : -right, 52 - bottom]];
+  const zooms = (by: number, name: string, icon: 'plus' | 'minus') => (
+    <button class="icon" aria-label={name} title={name} disabled={by > 1 ? perKm * by > fit.most : perKm * by < fit.least} onClick={() => { zoom.value *= by; }}><Icon name={icon} /></button>
+  );
   return (
     <>
-      <svg class="cells" aria-hidden="true" style={{ '--radius': `${radius}px` }}><svg x="50%" y="50%"><path d={around.map(path).join('')} /></svg></svg>
-      <svg class="area" role="img" aria-label={real ? say.mapSays(distance(2 * radiusKm)) : say.noArea}><svg x="50%" y="50%"><path d={path(own)} /></svg></svg>
-      <figcaption style={{ '--radius': `${radius}px` }}>{real ? <><b>{say.yourArea}</b>{say.thisMuch}</> : <><b>{say.noArea}</b>{say.noAreaSays}</>}</figcaption>
-      {real && <span class="ruler tiny" aria-hidden="true"><i style={{ width: `${bar * perKm}px` }} />{distance(bar)}</span>}
+      {outlines ? <>
+        <svg class="cells" aria-hidden="true" style={{ '--radius': `${radius}px` }}><svg x="50%" y="50%"><path d={outlines.around.map(path).join('')} /></svg></svg>
+        <svg class="area" role="img" aria-label={middle ? say.mapSays(distance(2 * radiusKm)) : title}><svg x="50%" y="50%"><path d={path(outlines.own)} /></svg></svg>
+      </> : <svg class="you" aria-hidden="true"><svg x="50%" y="50%">{[1, 2, 3, 4, 5, 6].map((n) => <circle key={n} r={n * bar * perKm} />)}<circle r={radius} /></svg></svg>}
+      <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}><b>{title}</b>{more}</figcaption>
+      {middle && pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(({ place: p, x, y, named }) => (
+        <a key={p.conversation_id} class="spot" href={toChat(p.conversation_id!)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
+          <Face id={p.conversation_id!} name={p.name ?? ''} size={32} square />
+          {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
+        </a>
+      ))}
+      {middle && <span class="ruler tiny" aria-hidden="true"><i style={{ width: `${bar * perKm}px` }} />{distance(bar)}</span>}
+      {middle && places.length > 0 && <span class="zoom card">{zooms(2, say.closer, 'plus')}{zooms(0.5, say.further, 'minus')}</span>}
     </>
   );
 }
-
-const distance = (km: number) => (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, { style: 'unit', unit: km < 0.8 ? 'meter' : 'kilometer', maximumSignificantDigits: km < 10 ? 1 : 2 });

@@ -1,4 +1,4 @@
-// People nearby: on the left whether the person is shown and who else is, on the right their own area.
+// People nearby: on the left whether the person is shown and who else is, or which places there are; on the right their own area.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -6,15 +6,17 @@ import { open } from '../api/link.ts';
 import type { NearbyStateResponse } from '../api/types.gen.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
-import { toSettings } from '../route.ts';
+import { route, toNearby, toSettings } from '../route.ts';
 import { onDevice, serverNow } from '../store/time.ts';
 import { ahead, language, lasting, t } from '../text/all.ts';
+import { Interests } from './interests.tsx';
 import { List } from './list.tsx';
 import { hide, trouble } from './locate.ts';
 import { AreaMap } from './map.tsx';
 import { Met } from './met.tsx';
 import './nearby.css';
 import { hiding, nearby } from './own.ts';
+import { PlaceList, Places, useAround } from './places.tsx';
 import { busy, show, showAgain, showFor } from './show.tsx';
 import { say } from './words.ts';
 
@@ -29,19 +31,31 @@ export function Nearby() {
   const state = nearby.value;
   // With a connection only the server says when the time is over, for this device's clock may be wrong.
   const area = open.value || (state?.until ?? 0) > now ? state?.area : undefined;
-  useEffect(() => () => { trouble.value = undefined; }, []);
+  const asked = route.value.at === 'nearby' && Boolean(route.value.places);
+  const around = useAround(area, asked);
+  const places = asked && around.offered;
+  useEffect(() => () => { trouble.value = undefined; }, [places]);
   return (
-    <div class={`near${area ? ' shown' : ''}`}>
+    <div class={`near${area || (places && around.here) ? ' shown' : ''}`}>
       <section class="side" aria-label={t.nearby}>
         <header class="bar"><h1 class="grow">{t.nearby}</h1><a class="icon" href={toSettings('privacy')} aria-label={say.whoSees} title={say.whoSees}><Icon name="settings" /></a></header>
-        {state && <div class="scroll">
+        {around.offered && <nav class="tabs" aria-label={t.whatToShow}>
+          <a href={toNearby} aria-current={places ? undefined : 'page'}>{say.people}</a><a href={`${toNearby}/places`} aria-current={places ? 'page' : undefined}>{say.places}</a>
+        </nav>}
+        {places && <div class="scroll">
+          <Places around={around} shown={Boolean(area)} />
+          <p class="note small wrong" role="alert">{troubleInWords()}</p>
+          <PlaceList around={around} shown={Boolean(area)} />
+        </div>}
+        {state && !places && <div class="scroll">
           <Sharing state={state} shown={Boolean(area)} now={now} />
           <p class="note small wrong" role="alert">{troubleInWords()}</p>
+          <Interests />
           <Met />
           {area ? <List /> : <Facts />}
         </div>}
       </section>
-      <AreaMap area={area} />
+      <AreaMap area={area} around={area || places ? around : undefined} wide={places} />
     </div>
   );
 }

@@ -1,24 +1,26 @@
-// The outlines of an area and of the cells around it, as seen from above its middle. That also works
-// at the poles and at the date line.
+// What the page needs of the grid: the outlines of an area and of the cells around it, and the districts around a point.
 
-import { cellToBoundary, cellToLatLng, gridDisk } from 'h3-js';
+import { cellToBoundary, cellToLatLng, gridDisk, latLngToCell } from 'h3-js';
+import { seenFrom, type Point } from './spots.ts';
 
 /** An Outline has its corners in km: to the east and to the south of the middle. */
 export type Outline = readonly (readonly [x: number, y: number])[];
 export interface Outlines { own: Outline; around: readonly Outline[] }
 
-const earthKm = 6371;
 /** So many rings of cells fill a screen until they fade. */
 const rings = 5;
+/** coarsest is the resolution of a district. */
+const coarsest = 5;
+
+const point = ([latitude, longitude]: number[]): Point => ({ latitude, longitude });
+
+export const middleOf = (area: string) => point(cellToLatLng(area));
 
 export function outlines(area: string): Outlines {
-  const { sin, cos } = Math;
-  const [lat0, lng0] = radians(cellToLatLng(area));
-  const outline = (cell: string): Outline => cellToBoundary(cell).map(radians).map(([lat, lng]) => [
-    earthKm * cos(lat) * sin(lng - lng0),
-    earthKm * (sin(lat0) * cos(lat) * cos(lng - lng0) - cos(lat0) * sin(lat)),
-  ]);
+  const middle = middleOf(area);
+  const outline = (cell: string): Outline => cellToBoundary(cell).map((corner) => seenFrom(middle, point(corner)));
   return { own: outline(area), around: gridDisk(area, rings).map(outline) };
 }
 
-const radians = ([lat, lng]: number[]) => [lat! * Math.PI / 180, lng! * Math.PI / 180] as const;
+/** districts returns the numbers of a point's district and of its neighbours. */
+export const districts = ({ latitude = 0, longitude = 0 }: Point) => gridDisk(latLngToCell(latitude, longitude, coarsest), 1).map((cell) => parseInt(cell.slice(-13), 16));

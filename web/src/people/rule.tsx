@@ -40,7 +40,7 @@ export const ruling = (act: Ruled) => () => {
     <Sheet title={say.acts[act].name}>
       <div class="scroll">
         <p class="pad small soft">{say.acts[act].says}</p>
-        <ul class="rows">{audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => <Radio key={a} group={act} name={say.audiences[a].name} hint={say.audiences[a].says} on={now === a} choose={() => choose(act, a)} />)}</ul>
+        <ul class="rows">{audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => <Radio key={a} group={act} name={say.audiences[a].name} hint={act === 'SEE_NEARBY' && a === 'ACQUAINTED' ? say.directOnly : say.audiences[a].says} on={now === a} choose={() => choose(act, a)} />)}</ul>
         {now !== 'EVERYBODY' && part(true)}
         {now !== 'NOBODY' && part(false)}
       </div>

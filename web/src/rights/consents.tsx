@@ -29,7 +29,7 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
 }
 
-const forAdults = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings;
+const forAdults = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings || purpose === 'interests';
 
 /** WardPurposes are for what the data of a child may be used, one row for each purpose. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (

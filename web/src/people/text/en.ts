@@ -4,6 +4,7 @@ export const en = {
   atOnce: 'Changes count at once, also for people who are looking right now.',
   whoCanSee: 'Who can see',
   whoCanReach: 'Who can reach you',
+  directOnly: 'You have a direct chat with each other',
   audiences: {
     EVERYBODY: { name: 'Everyone', only: 'everyone', says: '' },
     ACQUAINTED: { name: 'People you chat with', only: 'only people you chat with', says: 'You write to each other, or take part in the same group' },

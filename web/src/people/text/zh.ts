@@ -6,6 +6,7 @@ export const zh: Words = {
   atOnce: '更改立即生效，正在查看的人也不例外。',
   whoCanSee: '谁可以看到',
   whoCanReach: '谁可以联系你',
+  directOnly: '你们之间有私聊',
   audiences: {
     EVERYBODY: { name: '所有人', only: '所有人', says: '' },
     ACQUAINTED: { name: '聊过的人', only: '仅聊过的人', says: '你们互相发过消息，或在同一个群里' },

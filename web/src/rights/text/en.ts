@@ -47,6 +47,7 @@ export const en = {
   purposes: {
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
     encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
+    interests: { name: 'Your interests, for people nearby', says: 'To show you and them which interests you share. If this is off, your interests are deleted.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
   },
 
