@@ -9,6 +9,7 @@ import { Choice, Name } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { ahead, lasting, t } from '../text/all.ts';
 import { position } from './locate.ts';
 import { offered } from './own.ts';
@@ -52,7 +53,7 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
     e.preventDefault();
     const point = pointIn(typed.value);
     if (!point) { wrong.value = say.noPoint; return; }
-    const until = seconds.value === asBefore ? place!.until : seconds.value && Date.now() + seconds.value * 1000;
+    const until = seconds.value === asBefore ? place!.until : seconds.value && Math.round(serverNow()) + seconds.value * 1000;
     void attempt(() => call('Places.Put', { conversation_id, ...point, until }).then(closeSheet));
   };
   const remove = () => {
