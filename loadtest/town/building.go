@@ -114,7 +114,7 @@ func (t *Town) found(ctx context.Context, c *chat) error {
 	default:
 		made := &pb.CreateGroupResponse{}
 		req := &pb.CreateGroupRequest{RequestId: request, Name: c.Name, Announcement: c.About}
-		if c == t.square {
+		if c == t.square || c.Place {
 			req.JoinRule = pb.JoinRule_OPEN
 		}
 		err = t.call(ctx, founder, "Groups.Create", req, made)

@@ -18,6 +18,7 @@ const everybody = "everybody"
 //	    with: priya chen ann          the members; the first one creates it
 //	    about: Every Sunday at 07:30.
 //	    pinned: ann                   the users who have pinned it; also muted, archived
+//	    place: yes                    anybody may join it, and it is on the map
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //
@@ -105,6 +106,8 @@ func (s *Script) arrange(c *Chat, l line) error {
 	switch key {
 	case "about":
 		c.About = value
+	case "place":
+		c.Place = value == "yes"
 	case "with":
 		c.With, err = s.ids(l, value)
 	case "pinned":

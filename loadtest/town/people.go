@@ -147,6 +147,8 @@ func (s *Script) describe(p *Person, l line) error {
 		p.About = value
 	case "picture":
 		p.Picture = value
+	case "likes":
+		p.Likes = strings.Split(value, ",")
 	case "visitor":
 		p.Visitor = value == "yes"
 	case "speaks":

@@ -21,7 +21,8 @@ type Person struct {
 	ID                                 string
 	FirstName, LastName                string
 	Username, About, Picture, Language string
-	Visitor                            bool // a real person: the town does not send messages for them
+	Likes                              []string // their interests
+	Visitor                            bool     // a real person: the town does not send messages for them
 	answers                            answers
 }
 
@@ -41,6 +42,7 @@ type Chat struct {
 	Name  string // of a group or a channel
 	About string
 	With  []string // user ids; the first one creates it
+	Place bool     // it is open, and on the map
 
 	Pinned, Muted, Archived []string // by whom
 	Drafts                  map[string]string

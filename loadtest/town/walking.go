@@ -2,6 +2,7 @@ package town
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"math"
@@ -12,8 +13,8 @@ import (
 	"kith/geo"
 )
 
-// The town is wherever its visitors are: when one of them shows themselves to people nearby, the residents appear around
-// them. It also plays the phones of everybody, because browsers cannot meet by Bluetooth.
+// The town is wherever its visitors are: when one of them shows themselves to people nearby, its residents and places appear
+// around them. It also plays the phones of everybody, because browsers cannot meet by Bluetooth.
 
 const (
 	// townKm is how far from the middle the residents go.
@@ -35,7 +36,7 @@ func (t *Town) onServer(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * t.Pace / t.Clock)
 }
 
-// agree gives a resident's consent to all that the server asks for.
+// agree gives a resident's consent to all that the server asks for, and says their interests.
 func (t *Town) agree(ctx context.Context, p *Person) error {
 	asked := &pb.ListConsentsResponse{}
 	if err := t.call(ctx, p.ID, "Consents.List", &pb.ListConsentsRequest{}, asked); err != nil || p.Visitor {
@@ -44,6 +45,11 @@ func (t *Town) agree(ctx context.Context, p *Person) error {
 	for _, c := range asked.Consents {
 		if !c.Given {
 			if err := t.call(ctx, p.ID, "Consents.Give", &pb.GiveConsentRequest{Purpose: c.Purpose, Version: c.Version}, &pb.GiveConsentResponse{}); err != nil {
+				return err
+			}
+		}
+		if c.Purpose == "interests" {
+			if err := t.call(ctx, p.ID, "Interests.Set", &pb.SetInterestsRequest{Tags: p.Likes}, &pb.SetInterestsResponse{}); err != nil {
 				return err
 			}
 		}
@@ -77,6 +83,12 @@ func (t *Town) follow(ctx context.Context) error {
 	var errs []error
 	for _, p := range t.residents() {
 		errs = append(errs, t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{}))
+	}
+	for _, c := range t.chats {
+		if at := t.spot(); c.Chat != nil && c.Place && c.id != 0 {
+			req := &pb.PutPlaceRequest{RequestId: rand.Text(), ConversationId: c.id, Latitude: at.Lat, Longitude: at.Lng}
+			errs = append(errs, t.ask(ctx, t.people[c.With[0]], "Places.Put", req, &pb.PutPlaceResponse{}))
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -37,6 +37,13 @@ story('three people in a town find each other by area; two have met, wave and wr
   }
   for (const name of ['Bob Keane', 'Cat Leung', 'Priya Raman']) await near(ann, name).waitFor();
   await near(cat, 'Ann Orlova').waitFor();
+  await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
+  await cat.call('Interests.Set', { tags: ['tea', 'chess'] });
+  await cat.page.getByRole('button', { name: /周伯.*tea/ }).waitFor();
+  await world.pictured(cat, 'town-interests');
+  await cat.page.getByRole('link', { name: 'Places' }).click();
+  await cat.page.getByRole('list', { name: 'Places' }).getByRole('link', { name: 'Harbour Notices' }).waitFor();
+  await world.pictured(cat, 'town-places');
   await ann.page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await ann.page.evaluate(barriers), []);
 

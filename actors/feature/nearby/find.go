@@ -66,7 +66,7 @@ func firstArea(v *entity.View, first, last uint64) uint64 {
 // one runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
 func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
 	row := now(v)
-	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !allows(v, v.Caller()) {
+	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {
 		return &pb.OneNearbyResponse{}, nil
 	}
 	resp := &pb.OneNearbyResponse{Area: uint64(stored(row.Area))}
@@ -74,11 +74,6 @@ func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error
 		resp.Shared = common(req.Tags, matched(v))
 	}
 	return resp, nil
-}
-
-func allows(v *entity.View, other entity.Caller) bool {
-	acquainted := user.AudienceOf(v, pb.Act_SEE_NEARBY) == pb.Audience_ACQUAINTED && user.HasDirect(v, other)
-	return user.May(v, user.Other{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
 }
 
 // find has no place in its request: answers depend on the caller's area and the other person's, on their tags, and on nothing finer.
@@ -178,7 +173,7 @@ func (s *search) lookIn(area geo.Area) error {
 // lookAt leaves out somebody whose rows are damaged: an error would say that they are here.
 func (s *search) lookAt(id string) {
 	s.seen[id] = true
-	if !allows(s.View, user.PersonOf(s, id)) {
+	if !user.MayKnowWhere(s.View, user.PersonOf(s, id)) {
 		return
 	}
 	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
