@@ -97,7 +97,7 @@ func (b *book) row(r entity.ExportedRow) error {
 }
 
 // numbers are parts of keys that say nothing to people. They are in the JSON.
-var numbers = []string{"hour", "small", "user", "member", "seq", "room", "number", "id"}
+var numbers = []string{"hour", "small", "user", "seq", "room", "number", "id"}
 
 // prepare learns the names that a row needs.
 func (w *writer) prepare(r entity.ExportedRow) error {

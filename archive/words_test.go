@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"kith/actors/entity"
 	_ "kith/actors/feature" // It has the tables.
 	"kith/actors/pb"
 	"kith/policies"
@@ -21,8 +22,7 @@ func TestEachWordIsTranslated(t *testing.T) {
 	words := map[string]bool{"yes": true}
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		table, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
-		about := table.GetPerson() != "" || slices.Contains(table.GetKey(), pb.Table_USER) || slices.Contains(table.GetKey(), pb.Table_MEMBER)
-		if table.GetExport() == "" || strings.HasPrefix(table.Export, "conversations/") && !about { // The log, and what is about the conversation.
+		if table.GetExport() == "" || strings.HasPrefix(table.Export, "conversations/") && !entity.ExportedElsewhere(table) { // The log, and what is about the conversation.
 			return true
 		}
 		collect(m.Descriptor(), words)
@@ -33,7 +33,7 @@ func TestEachWordIsTranslated(t *testing.T) {
 			}
 		}
 		for _, name := range names {
-			if !slices.Contains(numbers, name) {
+			if name != "member" && !slices.Contains(numbers, name) {
 				words[strings.ReplaceAll(name, "_", " ")] = true
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -56,6 +57,9 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 	}
 	start := refKey(nil, of)
 	for _, t := range v.reg.exported[v.reg.exportedAt(from):] {
+		if !e.own && !ExportedElsewhere(t.Table) {
+			continue
+		}
 		lower := append(tableKey(slices.Clone(start), t.Number), e.first(t.Table)...)
 		upper := after(lower)
 		if from != nil {
@@ -78,6 +82,13 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 		}
 	}
 	return nil
+}
+
+// ExportedElsewhere reports whether a copy has the rows of a table that are about the person, and are
+// outside of their own entity. t may be nil.
+func ExportedElsewhere(t *pb.Table) bool {
+	named := slices.Contains(t.GetKey(), pb.Table_USER) || slices.Contains(t.GetKey(), pb.Table_MEMBER)
+	return t.GetExport() != "" && t.Person != "" || named && strings.HasPrefix(t.Export, "conversations/")
 }
 
 // exportedAt returns the index of the table in which a call of Export continues.
@@ -144,7 +155,20 @@ func (e *exporting) row(t exportedTable, key Key, val []byte, yield func(Exporte
 		return
 	}
 	withhold(m.ProtoReflect())
-	yield(ExportedRow{string(t.rows.Descriptor().Name()), t.Export, t.Purpose, keyParts(t.Table, key), m})
+	if !e.own && t.rows.Descriptor().Fields().Len() > 0 && proto.Size(m) == 0 {
+		return // It exists only for what is withheld, and would say that there is something.
+	}
+	yield(ExportedRow{string(t.rows.Descriptor().Name()), t.Export, t.Purpose, exportedKey(t.Table, key), m})
+}
+
+// exportedKey returns the parts of a key without the number of the member, which counts all who came before them.
+func exportedKey(t *pb.Table, key Key) (parts []KeyPart) {
+	for i, part := range keyParts(t, key) {
+		if t.Key[i] != pb.Table_MEMBER {
+			parts = append(parts, part)
+		}
+	}
+	return parts
 }
 
 // named reports whether a key names the person.

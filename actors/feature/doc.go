@@ -52,7 +52,8 @@
 //   - Rows refer to people by member number. After an erasure, it refers to nobody.
 //   - People read the purpose and the last part of export in the list of what is stored about
 //     them, and the names of fields in the copy of their data. Translate them in policies/words.
-//     A field that says what somebody else has decided needs [(withheld) = true].
+//     A field that says what somebody else has decided needs [(withheld) = true], and a row whose
+//     existence says it has no export.
 //   - Numbers are permanent. Use the next free block of 16 for events and of 8 for tables.
 //     actors/pb/testdata/numbers.golden lists the numbers in use.
 //   - Each method for clients and each event has a comment, which /docs shows. Their events, refusals
@@ -158,7 +159,8 @@
 // TestScripts -rewrite` adds the replies: check that a user would expect them.
 //
 // The .seen file contains who sees the reply to each query of a conversation (seeing_test.go), and
-// who notices each command with which people change something of their own (noticing_test.go).
+// who notices each command with which people change something of their own (noticing_test.go). For each exported
+// table of a conversation, it says why people may know their rows (copies_test.go).
 //
 // The crash simulation calls every method with random values. If yours rarely succeed, set
 // useful values in the Trial of the Feature (see polls.go).

@@ -64,7 +64,11 @@ func TestWhatOthersNotice(t *testing.T) {
 			for _, who := range onlookers {
 				s := newStreet(t)
 				covered[method] = append(covered[method], s.act(method, text)...)
-				if found := difference(quiet[who], s.look(who)); found != "" {
+				seen := s.look(who)
+				if found := onlyInTheCopy(quiet[who], seen); found != "" {
+					t.Errorf("only the copy of their data tells %s: %s", who, found)
+				}
+				if found := difference(quiet[who], seen); found != "" {
 					got = append(got, who)
 					if !slices.Contains(want, who) {
 						t.Errorf("%s notices it: %s", who, found)
@@ -215,6 +219,11 @@ func newStreet(t *testing.T) *street {
 // act makes ann's call, and returns the fields of its request.
 func (s *street) act(method, text string) (fields []string) {
 	s.t.Helper()
+	return s.actAs(ann, method, text)
+}
+
+func (s *street) actAs(who, method, text string) (fields []string) {
+	s.t.Helper()
 	m := s.reg.ByName(method)
 	if m == nil {
 		s.t.Fatalf("there is no method %s", method)
@@ -228,7 +237,7 @@ func (s *street) act(method, text string) (fields []string) {
 		name, _, _ := strings.Cut(word, "{")
 		fields = append(fields, strings.TrimSuffix(name, ":"))
 	}
-	if _, refused := s.try(caller(1, ann), method, req); refused != nil {
+	if _, refused := s.try(caller(1, who), method, req); refused != nil {
 		s.t.Fatalf("%s: %v", method, refused)
 	}
 	return fields
@@ -272,27 +281,6 @@ func (s *street) look(who string) (all []string) {
 			}
 		}
 		all = append(all, s.copyFor(me)...)
-	}
-	return all
-}
-
-// copyFor returns the rows in somebody's copy of their data.
-func (s *street) copyFor(me entity.Caller) (all []string) {
-	places := []entity.Ref{me.Ref(), entity.User(1, ann)} // A trace may lead to her.
-	for _, id := range []uint64{s.direct, s.blocked, s.team, entity.Secret{}.DirectNumber(1, ann, me.User)} {
-		places = append(places, entity.Conversation(1, id))
-	}
-	out := s.Look(me, func(v *entity.View) {
-		for _, ref := range places {
-			for next, more := (entity.Key)(nil), true; more; more = next != nil {
-				next = v.Export(ref, next, func(row entity.ExportedRow) {
-					all = append(all, fmt.Sprintf("row %s of %s %v %s", row.Table, ref.Kind, row.Key, plain(row.Row)))
-				})
-			}
-		}
-	})
-	if out.Err != nil {
-		s.t.Fatalf("the copy for %s: %v %s", me.User, out.Err, out.Panic)
 	}
 	return all
 }

@@ -1179,12 +1179,12 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x06closed\x18\x01 \x01(\bR\x06closed\"5\n" +
 	"\fDirectOpened\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
-	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xe7\x01\n" +
+	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xf3\x01\n" +
 	"\n" +
 	"DirectDoor\x12\x18\n" +
-	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12!\n" +
-	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x1a\n" +
+	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12'\n" +
+	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideB\x04\xb0\xb5\x18\x01R\x04side\x12\x1a\n" +
 	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"y\n" +
 	"\fRequestsMade\x12!\n" +
 	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\x8e\a\n" +

@@ -3566,7 +3566,7 @@ func (x *InvitationEnded) GetConversationId() uint64 {
 	return 0
 }
 
-// A Ban is a person whom an admin has removed.
+// A Ban is a person whom an admin has removed. It is not in their copy: only admins see who is banned.
 type Ban struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -4096,11 +4096,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b8\x10\x02\x18\x01\"F\n" +
 	"\x0fInvitationEnded\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\n" +
-	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"\xa1\x01\n" +
+	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"|\n" +
 	"\x03Ban\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x02by\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:[\x9a\xb5\x18W\b2\x1a+to keep them from coming back by themselves*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\rR\x02by\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:<\x9a\xb5\x188\b2\x1a+to keep them from coming back by themselves0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
 	"\rInvitedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x18\n" +

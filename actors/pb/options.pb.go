@@ -877,7 +877,8 @@ var (
 	// repeated string wrote = 50005;
 	E_Wrote = &file_actors_pb_options_proto_extTypes[4]
 	// The field of a row is left out of the data export of the person whom the row is about: it
-	// says what somebody else has decided, or would help a thief.
+	// says what somebody else has decided, or would help a thief. Outside of their own entity, a row
+	// with nothing else is left out, too.
 	//
 	// optional bool withheld = 50006;
 	E_Withheld = &file_actors_pb_options_proto_extTypes[5]

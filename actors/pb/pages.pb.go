@@ -1914,7 +1914,8 @@ func (x *FollowersChanged) GetRequests() uint32 {
 	return 0
 }
 
-// An AskingFollower is somebody who waits for the owner of the page to accept them.
+// An AskingFollower is somebody who waits for the owner of the page to accept them. It is not in their
+// copy, because it exists only while the owner hears of the request.
 type AskingFollower struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2286,14 +2287,14 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x80\x03\x10\x02\x18\x01\"Y\n" +
 	"\x10FollowersChanged\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
-	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"\x9c\x01\n" +
+	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"\x80\x01\n" +
 	"\x0eAskingFollower\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:a\x9a\xb5\x18]\b\xf0\x01\x1a3to tell somebody that the user wants to follow them*\x1aconversations/<id>/request0\x01@\x01J\x01\x03X\x01\"\xa8\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:E\x9a\xb5\x18A\b\xf0\x01\x1a3to tell somebody that the user wants to follow them0\x01@\x01J\x01\x03X\x01\"\xb4\x01\n" +
 	"\bPageDoor\x12\x14\n" +
-	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x14\n" +
-	"\x05quiet\x18\x02 \x01(\bR\x05quiet\x12\x18\n" +
-	"\arefused\x18\x03 \x01(\bR\arefused:V\x9a\xb5\x18R\b\xf1\x01\x1a+to let people follow only those who want it*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"o\n" +
+	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x1a\n" +
+	"\x05quiet\x18\x02 \x01(\bB\x04\xb0\xb5\x18\x01R\x05quiet\x12\x1e\n" +
+	"\arefused\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\arefused:V\x9a\xb5\x18R\b\xf1\x01\x1a+to let people follow only those who want it*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"o\n" +
 	"\tPageShuts\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count:L\x9a\xb5\x18H\b\xf4\x01\x1a=to notice a block of somebody who is about to follow the user0\x03@\x01X\x01\"e\n" +
 	"\bFollowed\x12\x17\n" +

@@ -3499,7 +3499,10 @@ export interface FollowersChanged {
   requests?: number;
 }
 
-/** An AskingFollower is somebody who waits for the owner of the page to accept them. */
+/**
+ * An AskingFollower is somebody who waits for the owner of the page to accept them. It is not in their
+ * copy, because it exists only while the owner hears of the request.
+ */
 export interface AskingFollower {
   user_id?: string;
   /** Unix milliseconds. */
