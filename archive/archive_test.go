@@ -326,3 +326,16 @@ func TestAnErasureEndsACopy(t *testing.T) {
 		t.Error("the copy looks whole, although the person was erased while it was made")
 	}
 }
+
+func TestAPageIsCalledAfterItsOwner(t *testing.T) {
+	s := newTown(t)
+	page := do[*pb.OpenPageResponse](s, "ann", "Pages.Open", &pb.OpenPageRequest{}).ConversationId
+	name := "Ann"
+	do[*pb.ChangeProfileResponse](s, "ann", "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name})
+	do[*pb.FollowResponse](s, "bob", "Pages.Follow", &pb.FollowRequest{UserId: "ann"})
+	do[*pb.AcceptFollowerResponse](s, "ann", "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"})
+	s.say("ann", page, "hello")
+	if index := s.copyFor("bob", "en")["index.json"]; !strings.Contains(index, `"Ann"`) {
+		t.Errorf("the index is %s, want a chat that is called Ann", index)
+	}
+}

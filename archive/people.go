@@ -78,7 +78,7 @@ func (w *writer) entitle(id uint64) error {
 		dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 		if peer = dialog.GetPeer(); peer == "" {
 			now, _ := entity.Ask[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Refused if they never were a member.
-			title = now.GetInfo().GetName()
+			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
 		}
 	})
 	if err == nil {
