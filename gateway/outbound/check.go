@@ -85,7 +85,7 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 
 // check makes one attempt, or none while the endpoint counts as down.
 func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, error) {
-	endpoint, err := w.reach(l, &l.checks)
+	endpoint, err := w.reach(l, &l.checks, entity.Ref{})
 	switch {
 	case err != nil:
 		return nil, err

@@ -28,7 +28,8 @@ const (
 	maxWaiting = 10_000
 	// breakAfter is the number of consecutive failures after which an endpoint counts as down.
 	// Its tasks then fail without an attempt: otherwise a thousand conversations would try it
-	// a hundred times a second. 20: a restart of the endpoint causes fewer.
+	// a hundred times a second. 20: a restart of the endpoint causes fewer. While it still answers,
+	// each event has its first attempt, because somebody may have provoked the errors.
 	breakAfter = 20
 	// holdFirst is the first pause after an endpoint counts as down. After the pause one
 	// attempt is made. If it fails, the pause doubles, up to holdMost, which is also the
@@ -115,6 +116,9 @@ type health struct {
 	failures int       // consecutive; 0 after a success
 	held     time.Time // no attempts are made before this time
 	last     error     // of the last failure
+	answers  bool      // the last failure was a status for an event
+	// failed has the entities whose last attempt has failed, at most maxWaiting. It is nil for checks.
+	failed map[entity.Ref]bool
 }
 
 // A task is an event to deliver, with the function that receives the outcome.
@@ -334,23 +338,23 @@ func (w *Worker) dispatch() {
 
 // perform makes an attempt and reports the outcome.
 func (w *Worker) perform(l *line, t task) {
-	endpoint, err := w.reach(l, &l.events)
+	endpoint, err := w.reach(l, &l.events, t.event.Ref)
 	how := held
 	if err == nil {
 		begun := time.Now()
 		how, err = w.attempt(endpoint, t.event)
 		w.metrics.took.Observe(time.Since(begun).Seconds())
 	}
-	w.ended(l, how, err)
+	w.ended(l, t.event.Ref, how, err)
 	t.done(err)
 }
 
-// reach returns the endpoint of a line, or an error if no attempts are made there at
+// reach returns the endpoint of a line, or an error if no attempt for an entity is made there at
 // the moment.
-func (w *Worker) reach(l *line, h *health) (*endpoint, error) {
+func (w *Worker) reach(l *line, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.now().Before(h.held) {
+	if w.now().Before(h.held) && (!h.answers || h.failed[of]) {
 		return nil, h.last
 	}
 	return l.endpoint, nil
@@ -358,9 +362,10 @@ func (w *Worker) reach(l *line, h *health) (*endpoint, error) {
 
 // ended records the outcome and starts the next attempts. To keep the log short, it
 // logs only when an endpoint starts to fail and when it has recovered.
-func (w *Worker) ended(l *line, how outcome, err error) {
+func (w *Worker) ended(l *line, of entity.Ref, how outcome, err error) {
 	report := w.learn(l, &l.events, how, err)
 	w.mu.Lock()
+	l.events.note(of, err != nil && (how != held || l.events.failed[of]), w.maxWaiting)
 	w.metrics.inFlight.Dec()
 	l.inFlight--
 	w.inFlight--
@@ -368,6 +373,19 @@ func (w *Worker) ended(l *line, how outcome, err error) {
 	w.dispatch()
 	w.mu.Unlock()
 	report()
+}
+
+// note records whether the last attempt for an entity has failed. Events that the host has given up are
+// never reported, so it forgets all when there are too many; each then gets one more attempt.
+func (h *health) note(of entity.Ref, failed bool, most int) {
+	if !failed {
+		delete(h.failed, of)
+		return
+	}
+	if h.failed == nil || len(h.failed) >= most && !h.failed[of] {
+		h.failed = map[entity.Ref]bool{}
+	}
+	h.failed[of] = true
 }
 
 // learn updates the state of an endpoint after an outcome. It returns a function that logs the
@@ -379,11 +397,12 @@ func (w *Worker) learn(l *line, h *health, how outcome, err error) (report func(
 	failures := h.failures
 	switch how {
 	case delivered:
-		h.failures = 0
+		h.failures, h.held = 0, time.Time{}
 	case vanished, unconfigured, unread, interrupted, held: // These say nothing about the endpoint.
 	default:
 		h.failures++
 		h.last = err
+		h.answers = h == &l.events && (how == redirected || how == refused || how == gone || how == broken)
 		// A sender may be able to provoke an error, and must not switch off the checks with it.
 		down := h == &l.events || how == late || how == unreachable
 		if more := h.failures - breakAfter; more >= 0 && down {

@@ -198,6 +198,34 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 	}
 }
 
+// Somebody may be able to provoke an error, for example with a name that a firewall refuses.
+func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
+	var code atomic.Int32
+	code.Store(http.StatusForbidden)
+	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
+	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	now := time.Now()
+	w.now = func() time.Time { return now }
+	w.says(1, "hello")
+	perform := func(id uint64) error {
+		how := make(chan error, 1)
+		w.Handle(entity.Entry{Ref: entity.Conversation(1, id), Seq: 1}, func(err error) { how <- err })
+		return wait(t, how)
+	}
+	for i := range uint64(2 * breakAfter) {
+		if perform(1+i%breakAfter) == nil {
+			t.Fatal("a refused event counts as delivered")
+		}
+	}
+	if len(got) != breakAfter {
+		t.Errorf("%d requests, want %d: the second attempts wait", len(got), breakAfter)
+	}
+	code.Store(http.StatusOK)
+	if err := perform(breakAfter + 1); err != nil {
+		t.Errorf("the event of another conversation: %v", err)
+	}
+}
+
 // A changed URL or secret is used from the next attempt on, even if the old endpoint was down
 // and got no attempts.
 func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
