@@ -170,9 +170,11 @@ type plan struct {
 	passes      int // over its pixels, if there are several
 
 	clean pieces // the picture without metadata
+	// finish completes clean, if that takes time or memory for which the picture has to wait. It runs before decode.
+	finish func() error
 
 	decode       func(io.Reader) (image.Image, error)
-	decoderBytes int64       // the most that decode allocates
+	decoderBytes int64       // the most that finish and decode allocate
 	still        *pieces     // what decode reads
 	origin       image.Point // where its result is in the picture
 	coarse       bool        // its result has only the average of each 8 × 8 pixels
@@ -240,5 +242,10 @@ func (p *plan) firstFrame(in *source) (first image.Image, err error) {
 			first, err = nil, fmt.Errorf("its decoder has panicked: %v", r)
 		}
 	}()
+	if p.finish != nil {
+		if err := p.finish(); err != nil {
+			return nil, err
+		}
+	}
 	return p.decode(bufio.NewReaderSize(p.still.reader(in), bufferBytes))
 }

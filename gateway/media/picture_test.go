@@ -305,6 +305,7 @@ func TestAPictureAllocatesNoMoreThanItReserves(t *testing.T) {
 	for name, file := range map[string][]byte{
 		"photo":       insert(asJPEG(t, quarters(2700, 1000, upright)), 2, segment(markExif, exifPrefix+string(exif(6)))),
 		"transparent": asPNG(t, quarters(900, 1500, seeThrough)),
+		"square":      asJPEG(t, quarters(1400, 1400, upright)),
 		"16 bits":     asPNG(t, deep),
 		"strip":       asPNG(t, quarters(MaxSide, 30, upright)),
 		"progressive": patch(sample(t, "progressive.jpg"), bytes.Index(sample(t, "progressive.jpg"), []byte{0xff, markProgressive})+5, "\x0b\xb8\x0b\xb8"),
@@ -495,4 +496,33 @@ func TestAUsualPictureWaitsForOneCostlyPictureAtMost(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 	})
+}
+
+func TestAPictureThatWaitsHasNoProfileInMemory(t *testing.T) {
+	large := make([]byte, maxProfileBytes)
+	for _, file := range [][]byte{
+		insert(asPNG(t, quarters(96, 64, upright)), pngHeadBytes, chunk("iCCP", "a\x00\x00"+string(deflate(t, large)))),
+		asWebP(webpHeader(webpHasProfile, 96, 64), riff("ICCP", large), sample(t, "lossless.webp")[12:]),
+	} {
+		var err error
+		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
+		if used := allocated(func() { _, err = walk(in) }); used > 256<<10 || err != nil {
+			t.Errorf("%s: %d KiB were allocated before its turn (%v), want only buffers", pictureType(file), used>>10, err)
+		}
+		clean(t, file)
+	}
+}
+
+// 128 MiB is what a server with 512 MiB has for pictures.
+func TestASmallServerTakesUsualPhotos(t *testing.T) {
+	for long := MediumSide; long <= 4096; long += 32 {
+		for _, size := range []image.Point{{long, long}, {long, long * 3 / 4}, {long * 9 / 16, long}} {
+			if need := int64(size.X*size.Y)*3/2 + thumbnailMemory(size); need > 128<<20 {
+				t.Fatalf("a JPEG of %v needs %d MiB", size, need>>20)
+			}
+		}
+	}
+	got, err := tryClean(t, &Cleaner{MemoryBytes: 128 << 20}, asJPEG(t, quarters(2400, 1800, upright)))
+	must(t, err)
+	wantQuarters(t, decode(t, got.medium), MediumSide, 960, upright)
 }

@@ -13,6 +13,9 @@ const (
 	pngSignature = "\x89PNG\r\n\x1a\n"
 	// pngHeadBytes are the signature and the chunk IHDR.
 	pngHeadBytes = 8 + 12 + 13
+	// To pack a profile again takes the tables of zlib, and for each of its packed bytes a copy, a growing buffer and the chunk.
+	packerBytes   = 2 << 20
+	perPackedByte = 1 + 4 + 2
 )
 
 // pngChunks lists the chunks that are kept as they are, with the most bytes that each can need.
@@ -27,8 +30,8 @@ func (p *plan) walkPNG(c *cursor) error {
 		return err
 	}
 	var body pieces
-	var profile []byte
-	for name, hadProfile := "", false; name != "IEND"; {
+	var profileFrom, profileTo int64
+	for name := ""; name != "IEND"; {
 		from := c.at
 		header := c.next(8)
 		length := int64(big.Uint32(header))
@@ -47,9 +50,9 @@ func (p *plan) walkPNG(c *cursor) error {
 			}
 		case name == "eXIf" && p.orientation == 0:
 			p.orientation = readOrientation(readUpTo(c.in, start, end, bufferBytes))
-		case name == "iCCP" && !hadProfile:
-			hadProfile = true
-			profile, err = inflateProfile(readUpTo(c.in, start, end, maxProfileBytes))
+		case name == "iCCP" && profileTo == 0:
+			profileFrom, profileTo = start, min(end, start+maxProfileBytes)
+			p.decoderBytes += packerBytes + perPackedByte*(profileTo-profileFrom)
 		case name[0]&0x20 == 0: // A capital letter says that it is needed.
 			err = errors.New("it needs a chunk that browsers do not know")
 		}
@@ -62,9 +65,11 @@ func (p *plan) walkPNG(c *cursor) error {
 	if p.orientation > 1 {
 		p.clean.add(pngChunk("eXIf", minimalExif(p.orientation)))
 	}
-	p.profile = profile
-	p.clean.add(pngProfile(profile))
-	p.clean.join(body)
+	p.finish = func() error {
+		err := p.repackProfile(readUpTo(c.in, profileFrom, profileTo, maxProfileBytes))
+		p.clean.join(body)
+		return err
+	}
 	return nil
 }
 
@@ -97,22 +102,27 @@ func (p *plan) pngFrame(control []byte) error {
 	return p.countFrame(field(12), field(16), field(4), field(8))
 }
 
-// inflateProfile returns the profile in a chunk iCCP, or nil if it is broken: browsers show such
-// a picture without it.
-func inflateProfile(chunk []byte) ([]byte, error) {
+// repackProfile adds the profile in a chunk iCCP to the clean picture, unless it is broken: browsers show such
+// a picture without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
+func (p *plan) repackProfile(chunk []byte) error {
 	_, packed, _ := bytes.Cut(chunk, []byte{0, 0}) // They follow its name, which is dropped.
 	r, err := zlib.NewReader(bytes.NewReader(packed))
 	if err != nil {
-		return nil, nil
+		return nil
 	}
-	profile, err := io.ReadAll(io.LimitReader(r, maxProfileBytes+1))
-	switch {
-	case len(profile) > maxProfileBytes:
-		return nil, errLargeProfile
-	case err != nil:
-		return nil, nil
+	head, err := io.ReadAll(io.LimitReader(r, maxThumbnailProfileBytes+1))
+	if err != nil || len(head) == 0 {
+		return nil
 	}
-	return profile, nil
+	repacked, size, err := packProfile(io.LimitReader(io.MultiReader(bytes.NewReader(head), r), maxProfileBytes+1))
+	if size > maxProfileBytes {
+		return errLargeProfile
+	}
+	if err == nil {
+		p.profile = head
+		p.clean.add(repacked)
+	}
+	return nil
 }
 
 // pngProfile returns the chunk for a profile, if there is one.
@@ -120,11 +130,16 @@ func pngProfile(profile []byte) []byte {
 	if len(profile) == 0 {
 		return nil
 	}
+	chunk, _, _ := packProfile(bytes.NewReader(profile)) // Memory can be read.
+	return chunk
+}
+
+func packProfile(profile io.Reader) (chunk []byte, size int64, err error) {
 	data := bytes.NewBufferString("ICC\x00\x00")
 	w := zlib.NewWriter(data)
-	_, _ = w.Write(profile) // A buffer takes everything.
-	_ = w.Close()           // Likewise.
-	return pngChunk("iCCP", data.Bytes())
+	size, err = io.Copy(w, profile)
+	_ = w.Close() // A buffer takes everything.
+	return pngChunk("iCCP", data.Bytes()), size, err
 }
 
 func pngChunk(name string, data []byte) []byte {

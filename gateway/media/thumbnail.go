@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"golang.org/x/image/draw"
+	"golang.org/x/image/math/f64"
 )
 
 const (
@@ -24,6 +25,9 @@ const (
 	// maxThumbnailProfileBytes is enough for the profiles of phones and screens. Thumbnails of their
 	// pictures would be pale without them.
 	maxThumbnailProfileBytes = 8 << 10
+	// maxScalerBytes bounds the memory of the fast way to scale. It is enough for the photos of phones and for
+	// full HD. Other sizes are scaled in both directions at once, which needs none, and more time.
+	maxScalerBytes = 44 << 20
 )
 
 // thumbnails returns the medium and the small thumbnail, one after the other.
@@ -82,12 +86,15 @@ func thumbnailMemory(size image.Point) int64 {
 	}{{size, MediumSide}, {medium, SmallSide}} {
 		factor, averaged := boxes(step.from, step.side)
 		total += 4 * int64(averaged.X*averaged.Y+factor*step.from.X)
-		if to := fit(step.from, step.side); to != averaged {
-			total += 32 * int64(max(to.X*averaged.Y, to.Y*averaged.X)) // The scaler keeps four float64 a pixel.
+		if to := fit(step.from, step.side); to != averaged && scalerMemory(averaged, to) <= maxScalerBytes {
+			total += scalerMemory(averaged, to)
 		}
 	}
 	return total + perMediumPixel*int64(medium.X*medium.Y)
 }
+
+// scalerMemory returns what the scaler allocates: four float64 for each pixel of a picture that is scaled in one direction.
+func scalerMemory(from, to image.Point) int64 { return 32 * int64(max(to.X*from.Y, to.Y*from.X)) }
 
 // fit returns the size at which a picture fits in a square. It never enlarges.
 func fit(size image.Point, side int) image.Point {
@@ -113,7 +120,13 @@ func shrink(m image.Image, area image.Rectangle, side int) *image.RGBA {
 		return averaged
 	}
 	scaled := image.NewRGBA(image.Rectangle{Max: size})
-	draw.CatmullRom.Scale(scaled, scaled.Rect, averaged, averaged.Rect, draw.Src, nil)
+	from := averaged.Rect.Size()
+	if scalerMemory(from, size) <= maxScalerBytes {
+		draw.CatmullRom.Scale(scaled, scaled.Rect, averaged, averaged.Rect, draw.Src, nil)
+		return scaled
+	}
+	ratios := f64.Aff3{0: float64(size.X) / float64(from.X), 4: float64(size.Y) / float64(from.Y)}
+	draw.CatmullRom.Transform(scaled, ratios, averaged, averaged.Rect, draw.Src, nil)
 	return scaled
 }
 

@@ -110,7 +110,9 @@ func (w *webpWalk) chunk(k riffChunk) error {
 			return errLargeProfile
 		}
 		w.flags |= webpHasProfile
-		w.profile = readUpTo(w.c.in, k.from, k.to, maxProfileBytes)
+		if length <= maxThumbnailProfileBytes {
+			w.profile = readUpTo(w.c.in, k.from, k.to, length)
+		}
 		keepChunk(&w.profileChunk, k)
 	case k.name == "EXIF" && w.orientation == 0:
 		w.orientation = readOrientation(readUpTo(w.c.in, k.from, k.to, bufferBytes))
