@@ -66,6 +66,11 @@ func (v *visit) prefix(digits string) budget {
 	return budget{v.budgets.prefixes, digits, limit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for numbers like this one"}
 }
 
+// failures is spent before a code from the reserve is sent to a name, and refunded if it was delivered.
+func (v *visit) failures(name string) budget {
+	return budget{v.budgets.prefixes, "failed " + name, limit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
+}
+
 func (v *visit) total(key entity.Count, of string) budget {
 	return budget{v.budgets.totals, of, limit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
 }

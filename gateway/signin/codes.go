@@ -3,6 +3,7 @@ package signin
 import (
 	"crypto/hmac"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -25,6 +26,10 @@ const (
 	maxAddressBytes = 254
 	// prefixBytes is the plus and the digits that say which range a number is in.
 	prefixBytes = 7
+	// maxFailed bounds the codes from the reserve that a service has failed to deliver to one name; then there is
+	// one in each failedPause. So a number that takes no codes gets no more of the reserve than one that does.
+	maxFailed   = 3
+	failedPause = time.Hour
 )
 
 // mailAddress has only ASCII and no quotes, comments or routes. Then the address that gets the code is
@@ -100,8 +105,13 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	}
 	if err != nil { // The budgets stay spent: a service that answers too late may have sent it, and charges for it.
 		v.withdraw(c.Name, t.Proves) // Nobody has the challenge, so nobody can guess.
-		v.refund(scarce...)          // Or one number that takes no codes could use it up.
+		if _, free := errors.AsType[untried](err); free {
+			v.refund(scarce...) // Or whoever keeps the service busy could use it up.
+		}
 		return nil, err
+	}
+	if scarce != nil && !sent {
+		v.refund(v.failures(c.Name))
 	}
 	if c.Way == pb.Credential_PHONE {
 		t.Notes = append(t.Notes, simNotes[got.NewSIMCard])
@@ -117,7 +127,7 @@ func sentBefore(p *pb.Proved, begun *pb.BeginAttemptResponse) bool {
 
 // allow counts a code against all limits. When strangers have used up what all share, nothing is written any
 // more, and known devices have a reserve.
-// scarce has the reserve of urgent names, if the code is from that.
+// scarce has the reserve of urgent names and a failure of this name, if the code is from that reserve.
 func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce []budget, err error) {
 	if err := v.spend(v.newcomers()); err != nil {
 		return nil, nil, err
@@ -132,7 +142,7 @@ func (v *visit) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.B
 		err = v.spend(shared...)
 	}
 	if err != nil && urgent { // Unknown devices share the few codes of a name, so one account cannot use this up.
-		scarce = []budget{total.reserve("urgent names")}
+		scarce = []budget{total.reserve("urgent names"), v.failures(p.Credential.Name)}
 		shared, known = scarce, false
 		err = v.spend(shared...)
 	}

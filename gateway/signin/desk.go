@@ -312,6 +312,11 @@ func (d *Desk) Warning() error {
 	return nil
 }
 
+// untried is the error of a call that has not left this server.
+type untried struct{ error }
+
+func (u untried) Unwrap() error { return u.error }
+
 // reach calls another server. Its errors are logged, so they must not say anything about a person.
 func (v *visit) reach(o outside, do func(ctx context.Context) error) error {
 	silent := entity.Errorf(entity.Overloaded, "%s does not answer; try again in a moment", o.name)
@@ -319,7 +324,7 @@ func (v *visit) reach(o outside, do func(ctx context.Context) error) error {
 	case o.waiting <- struct{}{}:
 		defer func() { <-o.waiting }()
 	default:
-		return silent
+		return untried{silent}
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, patience*3/4) // The rest is for what follows.
 	defer cancel()

@@ -503,7 +503,34 @@ func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
 		w.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber}) // Nor does a code that was not sent count as sent.
 	}
 	w.configure(Config{})
+	w.pass(failedPause)
 	w.stranger(1).takesBack(annNumber).list()
+}
+
+// A service that answers too late may have sent the code, and charges for it.
+func TestCodesFromTheReserveThatFailAreBounded(t *testing.T) {
+	const numbers, reserve = 5, 10
+	w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_pause", time.Duration(0))
+	his := func(i int) string { return fmt.Sprint("+44770090077", i%numbers) }
+	for i := range numbers {
+		w.stranger(1 + i).signIn(his(i)).locks()
+	}
+	w.stranger(9).code(his(0) + "1")
+	posted := 0
+	w.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
+		posted++
+		return nil, errors.New("timeout")
+	}
+	w.tenant.Phone.URL = "https://carrier.example"
+	w.Set(w.tenant)
+	for _, c := range []struct{ numbers, most int }{{1, maxFailed}, {numbers, reserve}} {
+		for i := range 40 {
+			w.stranger(10 + i).try(&pb.SendCodeRequest{To: his(i % c.numbers)})
+		}
+		if posted != c.most {
+			t.Errorf("%d codes for %d numbers were posted, want %d", posted, c.numbers, c.most)
+		}
+	}
 }
 
 func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {
