@@ -91,6 +91,7 @@ func TestACopyDoesNotTellWhatOthersHaveDecided(t *testing.T) {
 			var first []string
 			for i, steps := range c.worlds {
 				s := newStreet(t)
+				s.act("Pages.Unfollow", `user_id: "follower"`) // A block would end this, which they see.
 				s.play(c.who, steps)
 				if rows := s.copyFor(caller(1, c.who)); i == 0 {
 					first = rows
