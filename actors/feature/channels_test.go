@@ -196,3 +196,28 @@ func TestWhatDoesNotCountInAChannelIsReported(t *testing.T) {
 		t.Errorf("before any damage:\n%s", found)
 	}
 }
+
+// Otherwise a channel with one subscriber would be a read receipt that nobody can turn off.
+func TestWhoShowsNoReceiptsIsNotCountedAsAViewer(t *testing.T) {
+	for _, how := range []string{"nothing", "receipts off", "discreet", "a block"} {
+		s := newServer(t)
+		ann, bob := s.signUp("ann"), s.signUp("bob")
+		s.send(ann, s.openDirect(ann, bob), "hello")
+		id := do[*pb.CreateChannelResponse](s, bob, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
+		do[*pb.InviteResponse](s, bob, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{"ann"}})
+		switch how {
+		case "receipts off":
+			do[*pb.SetSharingResponse](s, ann, "Receipts.SetSharing", &pb.SetSharingRequest{})
+		case "discreet":
+			do[*pb.SetDiscreetResponse](s, ann, "Modes.SetDiscreet", &pb.SetDiscreetRequest{ConversationId: id, On: true})
+		case "a block":
+			s.block(ann, bob)
+		}
+		seq := s.send(bob, id, "are you there?")
+		do[*pb.ViewResponse](s, ann, "Channels.View", &pb.ViewRequest{ConversationId: id, Seq: seq})
+		got := do[*pb.ViewsResponse](s, bob, "Channels.Views", &pb.ViewsRequest{ConversationId: id, Seqs: []uint64{seq}}).Posts[0].Views
+		if (got == 1) != (how == "nothing") {
+			t.Errorf("with %s the post has %d views", how, got)
+		}
+	}
+}

@@ -46,11 +46,32 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	key := pb.ViewedKey{Member: me.Number}
 	before, _ := viewed.Get(tx, key)
 	from := max(before.GetSeq(), me.Since) // Posts from before they subscribed do not count.
-	if req.Seq > from {
-		viewed.Put(tx, key, &pb.Viewed{Seq: req.Seq})
-		move(tx, from, req.Seq)
+	if req.Seq <= from {
+		return &pb.ViewResponse{}, nil
 	}
+	if hides, err := hidesViews(tx, me); hides || err != nil {
+		return &pb.ViewResponse{}, err
+	}
+	viewed.Put(tx, key, &pb.Viewed{Seq: req.Seq})
+	move(tx, from, req.Seq)
 	return &pb.ViewResponse{}, nil
+}
+
+// hidesViews reports whether the caller is left out of the counts. With one subscriber a count is a read
+// receipt, and a least number of subscribers would not help: an owner can add accounts of their own.
+func hidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
+	if marker, _ := conversation.Markers.Get(tx, pb.MarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
+		return true, nil
+	}
+	if me.AddedBy == 0 {
+		return false, nil
+	}
+	adder := conversation.Name(tx, me.AddedBy)
+	if adder == "" {
+		return false, nil // They were erased.
+	}
+	blocked, err := entity.Ask[*pb.AvoidsResponse](tx, &pb.AvoidsRequest{UserId: adder})
+	return blocked.GetYes(), err
 }
 
 // move adds one view to every post after from, up to and including through.
