@@ -116,6 +116,15 @@ func shut(tx *entity.Tx, info *pb.Conversation, user string) {
 	info.Members--
 }
 
+// Discard takes all messages out of what a member with a closed side may read. The other person keeps them.
+func Discard(tx *entity.Tx, m *pb.Member) {
+	const opened = 1 // The seq of the event with which the two have met. It shows that they know each other.
+	key := memberKey(tx, m.UserId)
+	m = Members.Edit(tx, key)
+	m.Readable = upTo(m.Readable, opened)
+	putMember(tx, key, m)
+}
+
 // showMarker writes the marker of a member again. So a device that synchronizes learns how far
 // they had read before others could see it. Expired messages count as read, also without a marker.
 func showMarker(tx *entity.Tx, m *pb.Member) {

@@ -1,7 +1,9 @@
 package feature_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -180,5 +182,29 @@ func TestABlockMakesNobodySeemToHaveBeenHere(t *testing.T) {
 	s.block(ann, eve)
 	if blocked, stranger := s.card(eve, ann, 0).Presence, s.card(other, ann, 0).Presence; blocked.Roughly != stranger.Roughly {
 		t.Errorf("the blocked person sees %v, a stranger %v", blocked, stranger)
+	}
+}
+
+func TestADeletedChatDoesNotComeBackWithAnUnblock(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	ab := s.openDirect(ann, bob)
+	do[*pb.MarkReadResponse](s, ann, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: ab, Seq: s.send(bob, ab, "tulips")})
+	has := func(c entity.Caller, text string) bool {
+		history, _ := s.try(c, "Messages.History", &pb.HistoryRequest{ConversationId: ab})
+		return strings.Contains(fmt.Sprint(history, s.dialogs(c)), text)
+	}
+	s.block(ann, bob)
+	before := fmt.Sprint(s.dialogs(bob))
+	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: ab})
+	if has(ann, "tulips") {
+		t.Error("ann can read what she has deleted")
+	}
+	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
+	if after := fmt.Sprint(s.dialogs(bob)); after != before {
+		t.Errorf("bob has %s, want %s as before", after, before)
+	}
+	if s.send(bob, ab, "roses"); has(ann, "tulips") || !has(ann, "roses") || !has(bob, "tulips") {
+		t.Errorf("ann has the old message: %v, the new one: %v; bob has the old one: %v", has(ann, "tulips"), has(ann, "roses"), has(bob, "tulips"))
 	}
 }

@@ -106,6 +106,8 @@ func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectRespon
 		door := doors.Edit(tx, key)
 		door.Declined = true
 		doors.Put(tx, key, door)
+	case pb.Side_CLOSED:
+		conversation.Discard(tx, me)
 	}
 	return &pb.DeclineDirectResponse{}, conversation.Turn(tx, me, pb.Side_CLOSED, true)
 }
