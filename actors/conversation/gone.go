@@ -107,3 +107,9 @@ func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 		setMark(tx, reader.Number, markGone, e.Ordinal(), true)
 	}
 }
+
+// Send emits a new message, which says when it deletes itself. It returns its seq.
+func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
+	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()
+	return tx.Emit(message)
+}

@@ -131,8 +131,8 @@
 //   - Delete rows about a message together with it: in After(MessageRevoked) and, with
 //     DeleteRange, in After(MessagesExpired).
 //   - Your own type of content is a part, conversation.Content. Its rules say what clients may
-//     send (see servers/example). If your feature sends it, call RequireSender and
-//     ValidateContent, and prefer a text that all clients can show (see polls).
+//     send (see servers/example). If your feature sends it, call RequireSender,
+//     ValidateContent and Send, and prefer a text that all clients can show (see polls).
 //   - If clients give you a content to send, use conversation.Accept instead: it checks their files.
 //   - Each text is stored in only one row of the log. An event that refers to it contains its
 //     seq, and the text is joined on delivery (see MessageEdited).

@@ -617,10 +617,11 @@ type Conversation struct {
 	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
 	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
 	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
-	Silent        uint32   `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
-	WishedAt      []uint64 `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"` // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Silent            uint32   `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
+	WishedAt          []uint64 `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"`                       // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
+	AutoDeleteSeconds uint32   `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // After which new messages delete themselves; 0: never.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Conversation) Reset() {
@@ -812,6 +813,13 @@ func (x *Conversation) GetWishedAt() []uint64 {
 		return x.WishedAt
 	}
 	return nil
+}
+
+func (x *Conversation) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
+	}
+	return 0
 }
 
 // Permissions contains the lowest role that may perform each action. In a change,
@@ -1162,7 +1170,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x99\a\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xc9\a\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1192,7 +1200,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\apage_of\x18\x14 \x01(\tR\x06pageOf\x12\x16\n" +
 	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
 	"\x06silent\x18\x16 \x01(\rR\x06silent\x12\x1b\n" +
-	"\twished_at\x18\x18 \x03(\x04R\bwishedAt\"J\n" +
+	"\twished_at\x18\x18 \x03(\x04R\bwishedAt\x12.\n" +
+	"\x13auto_delete_seconds\x18\x19 \x01(\rR\x11autoDeleteSeconds\"J\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

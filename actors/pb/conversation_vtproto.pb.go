@@ -163,6 +163,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.PageOf = m.PageOf
 	r.Begins = m.Begins
 	r.Silent = m.Silent
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -622,6 +623,13 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
 	}
 	if len(m.WishedAt) > 0 {
 		var pksize2 int
@@ -1285,6 +1293,9 @@ func (m *Conversation) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2660,6 +2671,25 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				}
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field WishedAt", wireType)
+			}
+		case 25:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
 			}
 		default:
 			iNdEx = preIndex

@@ -2806,10 +2806,13 @@ type MessageSent struct {
 	Forwarded *Forwarded   `protobuf:"bytes,9,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // Set if this is a forwarded copy. Copies cannot be edited.
 	// Author of the message to which this one replies. Absent if `replied` is absent, or if that
 	// message does not show its author.
-	RepliedBy     string `protobuf:"bytes,10,opt,name=replied_by,json=repliedBy,proto3" json:"replied_by,omitempty"`
-	System        bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // The app itself has sent it, with a server key. It has no author.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RepliedBy string `protobuf:"bytes,10,opt,name=replied_by,json=repliedBy,proto3" json:"replied_by,omitempty"`
+	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // The app itself has sent it, with a server key. It has no author.
+	// The message deletes itself so long after it was sent; 0: it does not. A device that is offline
+	// then gets no MessagesExpired, and should delete it by its own clock.
+	AutoDeleteSeconds uint32 `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MessageSent) Reset() {
@@ -2917,6 +2920,13 @@ func (x *MessageSent) GetSystem() bool {
 		return x.System
 	}
 	return false
+}
+
+func (x *MessageSent) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
+	}
+	return 0
 }
 
 // ForwardedCopies lists the copies that one user has made by forwarding a message, or a copy
@@ -3494,7 +3504,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\tR\x04data\"+\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xc4\x03\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\xf4\x03\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -3508,7 +3518,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
 	"replied_by\x18\n" +
 	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy\x12\x16\n" +
-	"\x06system\x18\v \x01(\bR\x06system:\n" +
+	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
+	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds:\n" +
 	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\x8f\x01\n" +
 	"\x0fForwardedCopies\x12.\n" +
 	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:L\x9a\xb5\x18H\b\x1d\x1a:to take copies back when the message is revoked or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +

@@ -1089,6 +1089,7 @@ func (m *MessageSent) CloneVT() *MessageSent {
 	r.Forwarded = m.Forwarded.CloneVT()
 	r.RepliedBy = m.RepliedBy
 	r.System = m.System
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3919,6 +3920,11 @@ func (m *MessageSent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.System {
 		i--
 		if m.System {
@@ -5382,6 +5388,9 @@ func (m *MessageSent) SizeVT() (n int) {
 	}
 	if m.System {
 		n += 2
+	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11653,6 +11662,25 @@ func (m *MessageSent) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.System = bool(v != 0)
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

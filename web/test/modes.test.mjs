@@ -77,6 +77,29 @@ story('a chat says that its messages delete themselves', async (world) => {
   await ann.page.getByText('delete themselves').waitFor({ state: 'detached' });
 });
 
+story('a timer that was set behind a block is shown after the unblock', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.call('Privacy.Block', { user_id: bob.id });
+  await ann.page.getByRole('button', { name: 'Unblock' }).waitFor();
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });
+  await ann.page.getByRole('button', { name: 'Unblock' }).click();
+  await ann.page.getByText('New messages delete themselves after 7 days').waitFor();
+});
+
+story('messages delete themselves on a device without a network, too', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'for good');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+  await bob.says(talk, 'for a day');
+  await ann.sees('for a day');
+  await ann.goesOffline();
+  await ann.page.reload();
+  await ann.sees('for a day');
+  await ann.page.clock.setSystemTime(Date.now() + 86_400_000);
+  await until(0, () => ann.page.getByText('for a day').count());
+  await ann.sees('for good');
+});
+
 story('a pinned message that is gone is not shown above the chat either', async (world) => {
   const { ann, bob, talk } = await world.chat();
   const line = ann.page.getByRole('link', { name: 'Pinned a secret' });

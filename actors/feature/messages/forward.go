@@ -62,7 +62,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		if !slices.Contains(named, whose.By) {
 			whose = &pb.Forwarded{At: whose.At}
 		}
-		seq := tx.Emit(&pb.MessageSent{Content: content, Forwarded: whose})
+		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		pass(tx, m.ConversationId, &pb.ForwardTakenRequest{Seq: m.Seq, Copy: &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq}})
 		resp.Seqs = append(resp.Seqs, seq)

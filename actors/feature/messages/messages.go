@@ -52,7 +52,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
-	seq := tx.Emit(message)
+	seq := conversation.Send(tx, message)
 	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
 }
 
@@ -101,7 +101,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	}
 	sent = &pb.MessageSent{
 		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
-		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength,
+		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
 	}
 	tx.Rewrite(req.Seq, sent)
 	edited := &pb.MessageEdited{Seq: req.Seq}

@@ -86,6 +86,9 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})
 	keepings.Put(tx, pb.KeepingKey{Seq: seq}, &pb.Keeping{Seconds: req.Seconds})
+	info := conversation.Info.Edit(tx)
+	info.AutoDeleteSeconds = req.Seconds
+	conversation.Info.Put(tx, info)
 	return &pb.SetAutoDeleteResponse{Seq: seq}, nil
 }
 

@@ -82,7 +82,10 @@ export interface Methods {
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. Only admins may do this. */
   'Channels.Change': [ChangeChannelRequest, ChangeChannelResponse];
-  /** View records that the caller has seen the posts up to a seq on their screen. */
+  /**
+   * View records that the caller has seen the posts up to a seq on their screen. It does not count if their
+   * read receipts are off, if they are discreet here, or if they have blocked the person who added them.
+   */
   'Channels.View': [ViewRequest, ViewResponse];
   /** Views returns the number of people who have viewed each post. */
   'Channels.Views': [ViewsRequest, ViewsResponse];
@@ -225,7 +228,8 @@ export interface Methods {
   /**
    * Decline removes a conversation from the caller's requests, or one with somebody whom the
    * caller has blocked from their dialogs. The other person is not told, and nothing that they
-   * write reaches the caller. If the caller opens the conversation later, it begins there.
+   * write reaches the caller. If the caller opens the conversation later, it goes on from there. The
+   * messages of a conversation with a blocked person are gone for the caller, also after an unblock.
    */
   'Directs.Decline': [DeclineDirectRequest, DeclineDirectResponse];
   /**
@@ -1938,6 +1942,11 @@ export interface MessageSent {
   replied_by?: string;
   /** The app itself has sent it, with a server key. It has no author. */
   system?: boolean;
+  /**
+   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
+   * then gets no MessagesExpired, and should delete it by its own clock.
+   */
+  auto_delete_seconds?: number;
 }
 
 /** MessageEdited is sent when the content of a message was replaced. */

@@ -72,6 +72,9 @@ export function find(log: Log | undefined, seq: number): Message | undefined {
 /** without drops messages that were deleted for this person. */
 export const without = (log: Log, seqs: readonly number[]): Log => dropping(log, (seq) => seqs.includes(seq));
 
+/** overdue says whether the time of a message that deletes itself is over. */
+export const overdue = (row: Row, now: number) => isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
+
 /** after is what a log is when an event has happened. */
 export function after(log: Log, event: Event): Log {
   switch (event.type) {

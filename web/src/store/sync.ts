@@ -6,7 +6,7 @@ import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, open, watch, type Listener, type Refused } from '../api/link.ts';
 import type { Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, empty, fromPage, latest, put, without, type Log, type Message } from './log.ts';
+import { after, empty, fromPage, isMessage, latest, overdue, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -26,6 +26,8 @@ export async function start(session: Session) {
     learn((kept.get('people') as Person[] | undefined) ?? [], true);
     for (const [key, value] of kept) if (key.startsWith('log:')) log(Number(key.slice(4))).value = value as Log;
   });
+  expire();
+  setInterval(expire, 1000);
   token.value = (kept.get('token') as string) ?? '';
   follow('token', () => token.value);
   follow('dialogs', () => [...dialogs.value.values()]);
@@ -34,6 +36,18 @@ export async function start(session: Session) {
   await restore(settled);
   setInterval(() => { if (open.value && [...dialogs.value.values()].some((d) => d.info?.large)) soon(); }, glance);
   connect(session.token, listener);
+}
+
+/** expire deletes messages by this device's clock, while the server cannot say that their time is over. */
+function expire() {
+  if (open.value) return;
+  const now = Date.now();
+  for (const [id, d] of dialogs.value) {
+    const there = log(id);
+    const gone = there.value.rows.filter((row) => overdue(row, now)).map((row) => row.seq);
+    if (gone.length) there.value = without(there.value, gone);
+    if (d.state?.last && overdue(d.state.last as Message, now)) change(id, () => ({ ...d, state: { ...d.state, last: there.value.rows.findLast(isMessage) } }));
+  }
 }
 
 /** The events of large conversations do not come by themselves: so often the list asks for them. */
