@@ -6,7 +6,7 @@ import { useEffect } from 'preact/hooks';
 import './look/kith.css';
 import './accounts/own.ts';
 import { ended, open } from './api/link.ts';
-import { displaces, keep, session, takeLink } from './api/session.ts';
+import { adopt, displaces, session, takeLink } from './api/session.ts';
 import { keys } from './keys.ts';
 import { Chats } from './dialogs/list.tsx';
 import { PersonFace } from './look/face.tsx';
@@ -84,18 +84,19 @@ function Chat() {
 }
 
 /** followLink says whether a link in the address has signed somebody in. Anybody can send one, so it displaces nobody without asking. */
-function followLink(back?: string): boolean {
+async function followLink(back?: string): Promise<boolean> {
   const next = takeLink(back);
   if (!next) return false;
-  if (!displaces(next)) return Boolean(keep(next.token));
+  const asks = displaces(next);
+  if (!asks && await adopt(next)) return true;
   readRoute();
-  void import('./profiles/switch.ts').then((m) => m.askToSwitch(next));
+  void import('./profiles/switch.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
 }
 
 async function begin() {
   await speak(preferred());
-  followLink();
+  await followLink();
   const who = session();
   beginPresence();
   if (who) await start(who);
@@ -104,9 +105,9 @@ async function begin() {
 
 hearHolding();
 addEventListener('keydown', keys);
-addEventListener('hashchange', (event) => {
+addEventListener('hashchange', async (event) => {
   closeMenu();
-  if (followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
+  if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
 });
 globalThis.navigation?.addEventListener('navigate', (event) => { if (event.navigationType === 'traverse') closeSheet(); });
 void begin();

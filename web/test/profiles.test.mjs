@@ -68,6 +68,27 @@ story('the sign-in link of somebody else asks first', async (world) => {
   await is('Bob');
 });
 
+story('a forged sign-in link signs nobody out', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.reader('Bob');
+  ann.refusals.push(401);
+  const forged = (link) => link.replace(/[\w-]+$/, 'AAAA');
+  const stays = async () => {
+    await ann.page.reload();
+    await bob.says(await world.direct(ann, bob), `hello ${ann.context.pages().length}`);
+    await ann.page.getByText(`hello ${ann.context.pages().length}`).waitFor();
+  };
+  ann.page = await ann.context.newPage();
+  await ann.page.goto(forged(ann.signInLink()));
+  await ann.page.getByRole('alert').getByText('This link does not work').waitFor();
+  await stays();
+  ann.page = await ann.context.newPage();
+  await ann.page.goto(forged(`${ann.link.url}/#token=${bob.token}`));
+  await ann.page.getByRole('button', { name: 'Switch account' }).click();
+  await ann.page.getByRole('alert').getByText('This link does not work').waitFor();
+  await stays();
+});
+
 story('a broken address leads to the chats', async (world) => {
   const ann = await world.person('Ann');
   await ann.page.goto(`${ann.link.url}/#/people/%E0`);

@@ -19,6 +19,15 @@ export function displaces(next: Session): boolean {
   return Boolean(now && (now.user !== next.user || now.tenant !== next.tenant || now.device !== next.device));
 }
 
+/** adopt keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
+export async function adopt({ token }: Session): Promise<boolean> {
+  const accepted = !session() || token === stored() || await fetch('/v1/Devices.Requirements', {
+    method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` }, body: '{}', signal: AbortSignal.timeout(15_000),
+  }).then((answer) => answer.ok, () => false);
+  if (accepted) put(token);
+  return accepted;
+}
+
 /** session is who is signed in. Whether their token still counts is for the server to say: without a network they read what is kept. */
 export const session = () => read(stored());
 

@@ -1,10 +1,14 @@
 // A sign-in link was opened where somebody is signed in already.
 
-import { keep, type Session } from '../api/session.ts';
+import { adopt, type Session } from '../api/session.ts';
 import { confirm } from '../look/sheet.tsx';
+import { refusal } from '../store/outbox.ts';
 import { t } from '../text/all.ts';
 
 export const askToSwitch = (next: Session) => confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {
-  keep(next.token);
-  location.reload();
+  void adopt(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
 });
+
+export function refuseLink() {
+  refusal.value = t.ended.invalid.title;
+}
