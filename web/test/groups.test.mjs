@@ -109,6 +109,20 @@ story('a group is made with whom one knows, and one reads who is not in it yet',
   await bob.page.getByText('2 members, 2 online').waitFor();
 });
 
+story('what could not be sent to a group after a removal can still be read and discarded', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.person('Bob')];
+  const group = await world.group('Choir', ann, bob);
+  await bob.opens('Choir');
+  await bob.goesOffline();
+  await bob.writes('a long thought');
+  await ann.call('Groups.Remove', { conversation_id: group, user_id: bob.id });
+  bob.link.mend();
+  const unsent = bob.page.getByRole('group', { name: 'Not sent', exact: true });
+  await unsent.getByText('a long thought').waitFor();
+  await unsent.getByRole('button', { name: 'Discard' }).click();
+  await unsent.waitFor({ state: 'detached' });
+});
+
 story('the link of an open group says what it is, and lets people in who were not removed', async (world) => {
   const ann = await world.reader('Ann');
   const bob = await world.person('Bob');

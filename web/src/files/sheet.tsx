@@ -100,7 +100,7 @@ function Remove({ file }: { file: File }) {
 
 function Preview({ file, kind, poster, duration_ms }: Partial<Offered> & { file: File }) {
   const src = useAddress(kind === 'picture' ? file : poster);
-  return <li class="tile">{src && <img src={src} alt={file.name} />}{kind === 'film' && <span class="pill num">{length(duration_ms)} · {bytes(file.size)}</span>}<Remove file={file} /></li>;
+  return <li class="tile">{src && <img src={src} alt={file.name} />}{kind === 'film' && <span class="pill num">{length(duration_ms)}<span> · {bytes(file.size)}</span></span>}<Remove file={file} /></li>;
 }
 
 const Listed = ({ file, unshown }: { file: File; unshown: boolean }) => (

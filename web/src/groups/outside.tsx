@@ -5,11 +5,14 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
+import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
+import { gist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { go } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
+import { discard, post, type Sending } from '../store/outbox.ts';
+import { saidIn } from '../store/said.ts';
 import { nameOf, person } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
 import { t } from '../text/all.ts';
@@ -54,7 +57,23 @@ export function Outside({ conversation: conversation_id }: { conversation: numbe
           <a class="button" href="#/">{t.backToChats}</a>
         </div>
       )}
+      {saidIn(conversation_id).filter((s) => s.refused).map((s) => <Left key={s.id} sending={s} />)}
     </section>
+  );
+}
+
+/** Left is a message that was still on its way when the person was removed. */
+function Left({ sending: { id, parts, request: { content } } }: { sending: Sending<'Messages.Send'> }) {
+  const text = content?.text?.text ?? captionOf(content);
+  return (
+    <div class="card outside left" role="group" aria-label={t.wasNotSent}>
+      <p class="small wrong">{t.wasNotSent}</p>
+      <p dir="auto">{content?.text?.text ?? gist({ content })}</p>
+      <p class="both">
+        {text && <button class="button" onClick={() => void navigator.clipboard.writeText(text)}>{t.copy}</button>}
+        <button class="button" onClick={async () => (parts ? (await import('../files/send.ts')).cancel(id) : discard(id))}>{t.discard}</button>
+      </p>
+    </div>
   );
 }
 

@@ -75,7 +75,7 @@ export const en = {
   leaveTheirs: (n: number) => (n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`),
   blockAsk: (name: string) => `Block ${name}?`,
   blockMeans: 'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told.',
-  chatStays: 'What you have said to each other stays.',
+  chatStays: 'Your chat stays, but they can still edit or delete messages as before.',
   requestGoes: 'Their request disappears.',
   clearAsk: (name: string) => `Delete all messages with ${name}?`,
   clearMeans: 'They disappear for both of you, on all devices, and from where they were forwarded. Nobody can bring them back. The chat stays, and you can go on writing.',

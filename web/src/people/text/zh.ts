@@ -77,7 +77,7 @@ export const zh: Words = {
   leaveTheirs: (n) => `同时退出对方把你加入的 ${n} 个群组`,
   blockAsk: (name) => `屏蔽${name}？`,
   blockMeans: '对方无法再给你发消息或把你加入群组，也看不到你是否在线。对方不会收到通知。',
-  chatStays: '你们的聊天记录会保留。',
+  chatStays: '聊天会保留，但对方仍可像以前一样编辑或删除消息。',
   requestGoes: '对方的请求会消失。',
   clearAsk: (name) => `删除与${name}的所有消息？`,
   clearMeans: '消息会从你们双方的所有设备上消失，转发到别处的也会消失，任何人都无法恢复。聊天会保留，你们可以继续交流。',

@@ -105,6 +105,7 @@ export const en = {
     dissolved: (name: string) => `${name} has ended`,
     left: (name: string) => `You are no longer in ${name}`,
   },
+  wasNotSent: 'Not sent',
   youWereRemoved: 'You were removed from this chat',
   onlyByAdmin: 'Only an admin can invite you again.',
 

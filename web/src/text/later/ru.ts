@@ -97,6 +97,7 @@ export const ru: Later = {
     dissolved: (name) => `Чат «${name}» удалён`,
     left: (name) => `Вас больше нет в чате «${name}»`,
   },
+  wasNotSent: 'Не отправлено',
   youWereRemoved: 'Вас удалили из этого чата',
   onlyByAdmin: 'Снова пригласить вас может только администратор.',
   nameOrUsername: 'Имя или @имя',

@@ -95,6 +95,7 @@ export const zh: Later = {
     dissolved: (name) => `“${name}”已解散`,
     left: (name) => `你已不在“${name}”中`,
   },
+  wasNotSent: '未发送',
   youWereRemoved: '你已被移出此聊天',
   onlyByAdmin: '只有管理员可以再次邀请你。',
   nameOrUsername: '姓名或 @用户名',
