@@ -196,11 +196,15 @@ func TestADeletedChatDoesNotComeBackWithAnUnblock(t *testing.T) {
 	}
 	s.block(ann, bob)
 	before := fmt.Sprint(s.dialogs(bob))
+	_, token, _ := s.syncs(ann, "", &pb.SyncRequest{})
 	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: ab})
 	if has(ann, "tulips") {
 		t.Error("ann can read what she has deleted")
 	}
 	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
+	if got, _, _ := s.syncs(ann, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
+		t.Errorf("a device of ann's that was offline gets %v, want a reset", got)
+	}
 	if after := fmt.Sprint(s.dialogs(bob)); after != before {
 		t.Errorf("bob has %s, want %s as before", after, before)
 	}

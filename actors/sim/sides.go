@@ -199,8 +199,23 @@ func (o *oracle) declined(t *talk, user string) {
 		}
 		t.pair.declined[user] = true
 		o.close(t, user)
+	} else {
+		t.discards(user)
 	}
 	t.pair.hidden[user] = true
+}
+
+// discards leaves somebody only the first event, if they could read that.
+func (t *talk) discards(user string) {
+	if !t.within(user, 1) {
+		delete(t.members, user)
+		return
+	}
+	all := t.members[user]
+	for i := range all {
+		all[i] = interval{from: 2, through: 1}
+	}
+	all[0] = interval{from: 1, through: 1}
 }
 
 // cleared removes everything so far from those who are there. Others keep what they could read.
