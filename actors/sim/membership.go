@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/host"
 	"kith/actors/pb"
 )
 
@@ -179,6 +180,34 @@ func (t *talk) dissolve(seq uint64) {
 			t.leave(user, seq)
 		}
 	}
+}
+
+// viewing returns a function that learns from a Step who has viewed posts, and who is not counted.
+func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Turn, out *entity.Outcome) func() {
+	c := talked(ref, j, out)
+	if c == nil {
+		return func() {}
+	}
+	switch req := c.Req.(type) {
+	case *pb.ShareRequest:
+		return func() {
+			if t := o.talk(ref); t.present(req.UserId) {
+				t.privacy.off[req.UserId] = req.Off
+			}
+		}
+	case *pb.ViewRequest:
+		blocks := false
+		for _, q := range turn.Answers {
+			said, _ := q.Outcome().Reply.(*pb.AvoidsResponse)
+			blocks = blocks || said.GetYes()
+		}
+		return func() {
+			if t, me := o.talk(ref), c.Caller.User; !blocks && !t.privacy.off[me] && !t.privacy.discreet[me] {
+				t.view(me, req.Seq)
+			}
+		}
+	}
+	return func() {}
 }
 
 // view adds one view to each post that the user views for the first time.

@@ -11,12 +11,13 @@ import (
 // A privacy is what the oracle knows about the privacy settings of a conversation.
 type privacy struct {
 	discreet map[string]bool   // by user id
+	off      map[string]bool   // whose read receipts this conversation knows to be off, by user id
 	wishes   map[string]uint64 // the seq since which somebody wants a direct conversation to be protected, by user id
 	secured  bool              // a group or a channel is protected
 }
 
 func newPrivacy() privacy {
-	return privacy{discreet: map[string]bool{}, wishes: map[string]uint64{}}
+	return privacy{discreet: map[string]bool{}, off: map[string]bool{}, wishes: map[string]uint64{}}
 }
 
 // protects learns that somebody wants a conversation to be protected, or no longer wants it.

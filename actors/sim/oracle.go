@@ -297,8 +297,6 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 			t.join(c.Caller.User, 1)
 			t.roles[c.Caller.User] = pb.Role_OWNER
 		}
-	case *pb.ViewRequest:
-		return func() { o.talk(c.To).view(c.Caller.User, req.Seq) }
 	case *pb.CreateGroupRequest:
 		return func() { o.talk(c.To).hidden = req.HistoryHidden }
 	default:
