@@ -199,6 +199,8 @@ func (w *writer) gist(sent *pb.MessageSent) string {
 		return named("Link", t.Link.GetTitle(), t.Link.GetUrl())
 	case *pb.Content_Location:
 		return named("Place", t.Location.GetName(), fmt.Sprintf("%.5f, %.5f", t.Location.GetLatitude(), t.Location.GetLongitude()))
+	case *pb.Content_Live:
+		return named("Live location")
 	case *pb.Content_Contact:
 		return named("Contact", t.Contact.GetName(), t.Contact.GetPhone())
 	case *pb.Content_Custom:

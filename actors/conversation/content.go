@@ -44,6 +44,8 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 		return nonEmpty(t.Link.GetUrl(), "a link needs a url")
 	case *pb.Content_Location:
 		return location(t.Location)
+	case *pb.Content_Live:
+		return entity.Errorf(entity.Denied, "a live location begins with Live.Start")
 	case *pb.Content_Contact:
 		return nonEmpty(t.Contact.GetName(), "a contact needs a name")
 	case *pb.Content_Custom:

@@ -55,6 +55,9 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 	if c.GetImage().GetOnce() {
 		return nil, entity.Errorf(entity.Denied, "a picture that opens once cannot be forwarded")
 	}
+	if c.GetLive() != nil {
+		return nil, entity.Errorf(entity.Denied, "a live location cannot be forwarded")
+	}
 	if custom := c.GetCustom(); custom != nil {
 		return c, validateCustom(v, custom, nil)
 	}

@@ -177,6 +177,13 @@ func (tx *Tx) SignalTo(users []uint64, body Message) {
 	tx.signals[len(tx.signals)-1].Audience = &Audience{Users: slices.Compact(to)}
 }
 
+// SignalUnsigned is SignalTo for a signal without an author.
+func (tx *Tx) SignalUnsigned(users []uint64, body Message) {
+	tx.SignalTo(users, body)
+	e := tx.signals[len(tx.signals)-1]
+	e.By, e.header.by = "", 0
+}
+
 // EmitUnsigned is Emit for an event without an author.
 func (tx *Tx) EmitUnsigned(body Message) uint64 {
 	tx.unsigned = true

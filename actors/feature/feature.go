@@ -17,6 +17,7 @@ import (
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
 	"kith/actors/feature/messages"
 	"kith/actors/feature/modes"
@@ -68,6 +69,7 @@ var All = []entity.Feature{
 	typing.Feature,
 	timers.Feature,
 	modes.Feature,
+	live.Feature,
 	accounts.Feature,
 	accessories.Feature,
 	encounters.Feature,

@@ -1695,6 +1695,7 @@ type Content struct {
 	//	*Content_Contact
 	//	*Content_Custom
 	//	*Content_Album
+	//	*Content_Live
 	Type          isContent_Type `protobuf_oneof:"type"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1836,6 +1837,15 @@ func (x *Content) GetAlbum() *Album {
 	return nil
 }
 
+func (x *Content) GetLive() *LiveLocation {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Live); ok {
+			return x.Live
+		}
+	}
+	return nil
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -1884,6 +1894,10 @@ type Content_Album struct {
 	Album *Album `protobuf:"bytes,12,opt,name=album,proto3,oneof"`
 }
 
+type Content_Live struct {
+	Live *LiveLocation `protobuf:"bytes,13,opt,name=live,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -1905,6 +1919,8 @@ func (*Content_Contact) isContent_Type() {}
 func (*Content_Custom) isContent_Type() {}
 
 func (*Content_Album) isContent_Type() {}
+
+func (*Content_Live) isContent_Type() {}
 
 type Text struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2619,6 +2635,52 @@ func (x *Location) GetName() string {
 	return ""
 }
 
+// A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+// whether it goes on. It cannot be forwarded, edited or scheduled.
+type LiveLocation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiveLocation) Reset() {
+	*x = LiveLocation{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiveLocation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiveLocation) ProtoMessage() {}
+
+func (x *LiveLocation) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
+func (*LiveLocation) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *LiveLocation) GetSeconds() uint32 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
 type Contact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2630,7 +2692,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +2704,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +2717,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Contact) GetName() string {
@@ -2689,7 +2751,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +2763,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +2776,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Custom) GetType() string {
@@ -2745,7 +2807,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2757,7 +2819,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2770,7 +2832,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2814,7 +2876,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2826,7 +2888,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2839,7 +2901,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -2930,7 +2992,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3004,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3017,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -2975,7 +3037,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +3049,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3062,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -3028,7 +3090,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3102,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3115,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -3083,7 +3145,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3157,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3170,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3135,7 +3197,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3147,7 +3209,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3160,7 +3222,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3182,7 +3244,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3256,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3269,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3237,7 +3299,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3311,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3475,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xde\x03\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x8b\x04\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -3426,7 +3488,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\acontact\x18\t \x01(\v2\x10.kith.v1.ContactH\x00R\acontact\x12)\n" +
 	"\x06custom\x18\n" +
 	" \x01(\v2\x0f.kith.v1.CustomH\x00R\x06custom\x12&\n" +
-	"\x05album\x18\f \x01(\v2\x0e.kith.v1.AlbumH\x00R\x05albumB\x06\n" +
+	"\x05album\x18\f \x01(\v2\x0e.kith.v1.AlbumH\x00R\x05album\x12+\n" +
+	"\x04live\x18\r \x01(\v2\x15.kith.v1.LiveLocationH\x00R\x04liveB\x06\n" +
 	"\x04typeJ\x04\b\v\x10\f\"K\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
@@ -3484,7 +3547,9 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\bLocation\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"L\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"(\n" +
+	"\fLiveLocation\x12\x18\n" +
+	"\aseconds\x18\x01 \x01(\rR\aseconds\"L\n" +
 	"\aContact\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05phone\x18\x02 \x01(\tR\x05phone\x12\x17\n" +
@@ -3558,7 +3623,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*SendRequest)(nil),           // 0: kith.v1.SendRequest
 	(*SendResponse)(nil),          // 1: kith.v1.SendResponse
@@ -3602,28 +3667,29 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*Sticker)(nil),               // 39: kith.v1.Sticker
 	(*Link)(nil),                  // 40: kith.v1.Link
 	(*Location)(nil),              // 41: kith.v1.Location
-	(*Contact)(nil),               // 42: kith.v1.Contact
-	(*Custom)(nil),                // 43: kith.v1.Custom
-	(*Forwarded)(nil),             // 44: kith.v1.Forwarded
-	(*MessageSent)(nil),           // 45: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),       // 46: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),         // 47: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),         // 48: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),         // 49: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 50: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 51: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 52: kith.v1.Album.Item
-	(*Event)(nil),                 // 53: kith.v1.Event
+	(*LiveLocation)(nil),          // 42: kith.v1.LiveLocation
+	(*Contact)(nil),               // 43: kith.v1.Contact
+	(*Custom)(nil),                // 44: kith.v1.Custom
+	(*Forwarded)(nil),             // 45: kith.v1.Forwarded
+	(*MessageSent)(nil),           // 46: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),       // 47: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),         // 48: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),         // 49: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),         // 50: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 51: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 52: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 53: kith.v1.Album.Item
+	(*Event)(nil),                 // 54: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	30, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
 	30, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	44, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	47, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	45, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	48, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
 	30, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	53, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	54, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
 	31, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
 	34, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
 	35, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
@@ -3632,58 +3698,59 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	39, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
 	40, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
 	41, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	42, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	43, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	43, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	44, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
 	37, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
-	32, // 19: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	33, // 20: kith.v1.Image.media:type_name -> kith.v1.Media
-	33, // 21: kith.v1.Voice.media:type_name -> kith.v1.Media
-	33, // 22: kith.v1.Video.media:type_name -> kith.v1.Media
-	34, // 23: kith.v1.Video.poster:type_name -> kith.v1.Image
-	52, // 24: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	33, // 25: kith.v1.File.media:type_name -> kith.v1.Media
-	33, // 26: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	33, // 27: kith.v1.Link.media:type_name -> kith.v1.Media
-	30, // 28: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	45, // 29: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	44, // 30: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	47, // 31: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	45, // 32: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	34, // 33: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	36, // 34: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	0,  // 35: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	20, // 36: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	22, // 37: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	26, // 38: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	3,  // 39: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	5,  // 40: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	8,  // 41: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
-	10, // 42: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	12, // 43: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	14, // 44: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	16, // 45: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	18, // 46: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	24, // 47: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	28, // 48: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 49: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	21, // 50: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	23, // 51: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	27, // 52: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 53: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 54: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 55: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
-	11, // 56: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	13, // 57: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	15, // 58: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	17, // 59: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	19, // 60: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	25, // 61: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	29, // 62: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	49, // [49:63] is the sub-list for method output_type
-	35, // [35:49] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	42, // 19: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	32, // 20: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	33, // 21: kith.v1.Image.media:type_name -> kith.v1.Media
+	33, // 22: kith.v1.Voice.media:type_name -> kith.v1.Media
+	33, // 23: kith.v1.Video.media:type_name -> kith.v1.Media
+	34, // 24: kith.v1.Video.poster:type_name -> kith.v1.Image
+	53, // 25: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	33, // 26: kith.v1.File.media:type_name -> kith.v1.Media
+	33, // 27: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	33, // 28: kith.v1.Link.media:type_name -> kith.v1.Media
+	30, // 29: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	46, // 30: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	45, // 31: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	48, // 32: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	46, // 33: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	34, // 34: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	36, // 35: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	0,  // 36: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	20, // 37: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	22, // 38: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	26, // 39: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	3,  // 40: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	5,  // 41: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
+	8,  // 42: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
+	10, // 43: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
+	12, // 44: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
+	14, // 45: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
+	16, // 46: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
+	18, // 47: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	24, // 48: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	28, // 49: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	1,  // 50: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	21, // 51: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	23, // 52: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	27, // 53: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	4,  // 54: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	6,  // 55: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	9,  // 56: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
+	11, // 57: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	13, // 58: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	15, // 59: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	17, // 60: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	19, // 61: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	25, // 62: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	29, // 63: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	50, // [50:64] is the sub-list for method output_type
+	36, // [36:50] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -3711,8 +3778,9 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Contact)(nil),
 		(*Content_Custom)(nil),
 		(*Content_Album)(nil),
+		(*Content_Live)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[52].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[53].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -3722,7 +3790,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

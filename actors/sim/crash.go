@@ -194,6 +194,7 @@ func (d *driver) end() {
 	d.compareDistricts()
 	d.compareMeetings()
 	d.compareFiles()
+	d.compareTrails()
 	d.verify()
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)

@@ -61,6 +61,8 @@ type talk struct {
 	pins     map[uint64]uint64             // the seq of the event that pinned a message, by the message's seq
 	copies   map[uint64]original           // the originals of forwarded messages, by the copy's seq
 
+	trails map[uint64]*trail // live locations, by seq
+
 	later later
 	pair  pair
 	page  page
@@ -97,7 +99,7 @@ func (o *oracle) talk(ref entity.Ref) *talk {
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
 			read: map[string]uint64{}, came: map[string]uint64{}, numbers: map[string]uint32{}, hides: map[string]int{},
 			thoughts: map[uint64]map[string]thought{}, pins: map[uint64]uint64{}, copies: map[uint64]original{},
-			later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(),
+			later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
 		}
 		o.conversations[ref] = t
 	}
@@ -268,6 +270,8 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 		return func() { o.strolled(c, reply) }
 	case *pb.ReportMeetingsRequest, *pb.WaveRequest:
 		return func() { o.crossed(c) }
+	case *pb.StartLiveRequest, *pb.StopLiveRequest:
+		return func() { o.talk(c.To).trailed(c, reply) }
 	case *pb.PinRequest:
 		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
@@ -360,6 +364,8 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongNearby(c, reply)
 	case *pb.ListEncountersResponse:
 		problem = o.wrongMet(c, reply)
+	case *pb.LiveNowResponse:
+		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
 	}

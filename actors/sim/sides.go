@@ -230,7 +230,7 @@ func (o *oracle) signalled(ref entity.Ref, j *host.Job, out *entity.Outcome) fun
 	return func() {
 		t, me := o.talk(ref), c.Caller.User
 		for _, e := range out.Signals {
-			if problem := t.hushed(me, e); problem != "" {
+			if problem := cmp.Or(t.hushed(me, e), t.wrongMove(e)); problem != "" {
 				o.w.fail("%s: %s", ref, problem)
 			}
 			other := t.pair.other(me)

@@ -383,6 +383,26 @@ export interface Methods {
    */
   'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
   /**
+   * Start sends the message. It needs the caller's consent to the purpose "live_location" (Consents.Give), and ends
+   * the live location that they had in this conversation. It is for direct conversations and for groups of up to
+   * 200 members.
+   */
+  'Live.Start': [StartLiveRequest, StartLiveResponse];
+  /**
+   * Move says where the caller is. Only the device that has called Start may. Call it when 10 s have passed and they
+   * have moved by 10 m, or else after 60 s. A call within 5 s of the last one is answered, but has no effect.
+   */
+  'Live.Move': [MoveLiveRequest, MoveLiveResponse];
+  /** Stop ends the caller's live location, from any of their devices. */
+  'Live.Stop': [StopLiveRequest, StopLiveResponse];
+  /**
+   * Now returns the live locations of a conversation. A message that is not among them has ended. Signals may be
+   * lost, so call it after each connection, and each minute while a live location is on the screen.
+   */
+  'Live.Now': [LiveNowRequest, LiveNowResponse];
+  /** Own returns where the caller shares a live location. */
+  'Live.Own': [OwnLiveRequest, OwnLiveResponse];
+  /**
    * SetDiscreet decides whether the caller is discreet in a conversation. The others then see
    * neither what the caller has read there nor that the caller is typing, and the caller does not
    * see it of them. Nobody else learns of this setting. It applies even if the caller's read
@@ -647,6 +667,8 @@ export type Query =
   | 'Groups.Bans'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Live.Now'
+  | 'Live.Own'
   | 'Nearby.State'
   | 'Nearby.Find'
   | 'Pages.Get'
@@ -728,6 +750,10 @@ export interface Events {
   InvitationEnded: InvitationEnded;
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
+  LiveMoved: LiveMoved;
+  CameNear: CameNear;
+  LiveEnded: LiveEnded;
+  OwnLiveChanged: OwnLiveChanged;
   ProtectionChanged: ProtectionChanged;
   NearbyChanged: NearbyChanged;
   PageOpened: PageOpened;
@@ -755,6 +781,9 @@ export interface Events {
 export type Signal =
   | 'ReadMoved'
   | 'DeliveredMoved'
+  | 'LiveMoved'
+  | 'CameNear'
+  | 'LiveEnded'
   | 'ReactionsNow'
   | 'ScheduledChanged'
   | 'Typed';
@@ -1389,7 +1418,9 @@ export type Act =
    * The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
    * those with a direct conversation count. Whom they leave out, they do not see either.
    */
-  | 'SEE_NEARBY';
+  | 'SEE_NEARBY'
+  /** Where they are, while they share a live location in a conversation. All of its members count as acquainted. */
+  | 'SEE_LIVE';
 
 /** An Audience is a set of people. Each one contains those with larger numbers. */
 export type Audience =
@@ -1771,7 +1802,7 @@ export interface HistoryResponse {
  * support is passed on unchanged.
  */
 export interface Content {
-  // At most one of the next 11.
+  // At most one of the next 12.
   text?: Text;
   image?: Image;
   voice?: Voice;
@@ -1783,6 +1814,7 @@ export interface Content {
   contact?: Contact;
   custom?: Custom;
   album?: Album;
+  live?: LiveLocation;
 }
 
 export interface Text {
@@ -1877,6 +1909,14 @@ export interface Location {
   latitude?: number;
   longitude?: number;
   name?: string;
+}
+
+/**
+ * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+ * whether it goes on. It cannot be forwarded, edited or scheduled.
+ */
+export interface LiveLocation {
+  seconds?: number;
 }
 
 export interface Contact {
@@ -3273,6 +3313,110 @@ export type GuardianChanged = Record<string, never>;
 
 /** WardsChanged says the same to the guardian. */
 export type WardsChanged = Record<string, never>;
+
+/** A LivePoint is where somebody is. */
+export interface LivePoint {
+  latitude?: number;
+  longitude?: number;
+  /** Up to 1,500; 0: not known. */
+  accuracy_m?: number;
+  /** Degrees clockwise from north, 1 to 360; 0: not known. */
+  heading?: number;
+}
+
+export interface StartLiveRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** From 60 to most_seconds of Own. */
+  seconds?: number;
+}
+
+export interface StartLiveResponse {
+  /** Of the message. */
+  seq?: number;
+  /** Unix milliseconds. */
+  until?: number;
+}
+
+export interface MoveLiveRequest {
+  conversation_id: number;
+  seq?: number;
+  point?: LivePoint;
+  /** Up to 100,000: tell both when another who shares a live location here comes so near (CameNear); 0: do not. */
+  near_m?: number;
+}
+
+export type MoveLiveResponse = Record<string, never>;
+
+export interface StopLiveRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export type StopLiveResponse = Record<string, never>;
+
+export interface LiveNowRequest {
+  conversation_id: number;
+}
+
+export interface LiveNowResponse {
+  live?: LiveItem[];
+}
+
+export interface LiveItem {
+  seq?: number;
+  user_id?: string;
+  /** Up to a minute older than the last LiveMoved. Missing: there is none yet, or none for the caller. */
+  point?: LivePoint;
+  /** Of the point, in Unix milliseconds, like until. */
+  at?: number;
+  until?: number;
+  /** Only of the caller's own. */
+  near_m?: number;
+}
+
+export type OwnLiveRequest = Record<string, never>;
+
+export interface OwnLiveResponseItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  until?: number;
+  /** This device says where they are. */
+  here?: boolean;
+}
+
+export interface OwnLiveResponse {
+  live?: OwnLiveResponseItem[];
+  /** That Start accepts; 0: this server has no live locations. */
+  most_seconds?: number;
+}
+
+/** LiveMoved says where the author of a live location is. */
+export interface LiveMoved {
+  seq?: number;
+  point?: LivePoint;
+}
+
+/**
+ * CameNear tells two people who share their live locations that they are as near as one of them has asked for. It is
+ * sent once for each approach, and only if each may see the other.
+ */
+export interface CameNear {
+  /** Of the one who has moved. */
+  seq?: number;
+  other_seq?: number;
+  metres?: number;
+}
+
+/** LiveEnded says that a live location is over, and not why. Forget its point. */
+export interface LiveEnded {
+  seq?: number;
+}
+
+/** OwnLiveChanged says that a live location of the user has begun or ended. Own returns them. */
+export type OwnLiveChanged = Record<string, never>;
 
 export interface SetDiscreetRequest {
   conversation_id: number;

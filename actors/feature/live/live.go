@@ -1,0 +1,219 @@
+// Package live shows the members of a conversation where somebody is, for as long as that person chooses. The message
+// has no point. Points are signals, and one row has the last one until the live location ends.
+//
+// live.go begins and ends it in the conversation, moving.go has the points and who comes near, and sender.go what
+// the sender's own entity decides.
+package live
+
+import (
+	"fmt"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature is live locations.
+var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
+	entity.Command(start),
+	entity.Command(stop),
+	entity.Command(endTold),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.After(left[*pb.MemberLeft]),
+	entity.After(left[*pb.MemberRemoved]),
+	entity.After(endsAll[*pb.GroupDissolved]),
+	entity.After(endsAll[*pb.BecameLarge]),
+	entity.Before(shut),
+	entity.Before(forgotten),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Command(move),
+	entity.Query(now),
+
+	entity.Query(mayStart),
+	entity.Command(note),
+	entity.Query(viewers),
+	entity.Query(own),
+	entity.After(withdrawn),
+	entity.After(signedOut),
+	entity.After(recallsAll[*pb.UserRestricted]),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"seconds": {"60", "900"}, "near_m": {"0", "500"}},
+}}
+
+var (
+	offered = entity.NewSwitch("live_locations", true, entity.Setting[bool]{
+		About: "lets people show the members of a conversation where they are, for a time that they choose."})
+	longest = entity.NewSpan("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Least: 15 * time.Minute, Most: 24 * time.Hour,
+		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
+
+	purpose = entity.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", offered)
+)
+
+const (
+	shortest = time.Minute
+	// maxMembers bounds a group in which a live location begins. The sender's rules are read for each of them at each Move.
+	maxMembers = 200
+	// maxShares bounds the live locations in one conversation. A Move is compared with each of them.
+	maxShares = 20
+	// clockSlack is how far the server's clock may be corrected without ending the longest live locations.
+	clockSlack = time.Hour
+)
+
+var shares = entity.TableBy[pb.LiveShareKey]()
+
+// A share is a row with its key.
+type share struct {
+	pb.LiveShareKey
+	row *pb.LiveShare
+}
+
+func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, error) {
+	me, err := conversation.RequireSender(tx)
+	if err != nil {
+		return nil, err
+	}
+	lasts, most := time.Duration(req.Seconds)*time.Second, longest.Of(tx)
+	switch info := conversation.Of(tx); {
+	case !offered.Of(tx):
+		return nil, entity.Errorf(entity.Unsupported, "live locations are not offered here")
+	case conversation.HidesMembers(tx):
+		return nil, entity.Errorf(entity.Denied, "a live location is only for direct conversations and groups")
+	case info.Large || info.Members > maxMembers:
+		return nil, entity.Errorf(entity.TooLarge, "this group has too many members for a live location")
+	case lasts < shortest || lasts > most:
+		return nil, entity.Errorf(entity.Invalid, "a live location lasts from a minute to %s", conversation.Period(most))
+	}
+	may, err := entity.Ask[*pb.MayStartLiveResponse](tx, &pb.MayStartLiveRequest{ConversationId: tx.Self().ID})
+	if err != nil {
+		return nil, err
+	}
+	if endOf(tx, me); len(all(tx)) >= maxShares {
+		return nil, entity.Errorf(entity.TooLarge, "at most %d people can share a live location in one conversation", maxShares)
+	}
+	seq := tx.Emit(&pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Live{Live: &pb.LiveLocation{Seconds: req.Seconds}}}})
+	s := share{pb.LiveShareKey{Seq: seq, Member: me.Number}, &pb.LiveShare{Until: tx.Now().Add(lasts).UnixMilli(), Source: may.Source}}
+	shares.Put(tx, s.LiveShareKey, s.row)
+	s.setTimer(tx)
+	tx.Tell(tx.Caller().Ref(), &pb.NoteLiveRequest{ConversationId: tx.Self().ID, Seq: seq, Until: s.row.Until, Source: may.Source})
+	return &pb.StartLiveResponse{Seq: seq, Until: s.row.Until}, nil
+}
+
+// stop also accepts former members, and what has ended: a Stop that has waited for a connection is no mistake.
+func stop(tx *entity.Tx, req *pb.StopLiveRequest) (*pb.StopLiveResponse, error) {
+	me, err := conversation.RequireReader(tx)
+	if err != nil {
+		return nil, err
+	}
+	endIf(tx, func(s share) bool { return s.Seq == req.Seq && s.Member == me.Number })
+	return &pb.StopLiveResponse{}, nil
+}
+
+func endTold(tx *entity.Tx, req *pb.EndLiveRequest) (*pb.EndLiveResponse, error) {
+	for key, row := range shares.Scan(tx, pb.LiveShareBySeq(req.Seq)) {
+		if s := (share{key, row}); req.IfOver && !s.over(tx) {
+			s.setTimer(tx)
+		} else {
+			s.end(tx)
+		}
+	}
+	return &pb.EndLiveResponse{}, nil
+}
+
+func all(v entity.Viewer) (found []share) {
+	for key, row := range shares.Scan(v, nil) {
+		found = append(found, share{key, row})
+	}
+	return found
+}
+
+// over does not wait for the timer, which may be late. A row that would last longer than any may was written by a
+// clock that was ahead, or under another policy.
+func (s share) over(v entity.Viewer) bool {
+	left := time.UnixMilli(s.row.Until).Sub(v.Now())
+	return left <= 0 || left > longest.Of(v)+clockSlack
+}
+
+func (s share) setTimer(tx *entity.Tx) {
+	tx.TellAt(s.timer(), time.UnixMilli(s.row.Until), &pb.EndLiveRequest{Seq: s.Seq, IfOver: true})
+}
+
+func (s share) timer() entity.Key { return entity.Key(nil).U64(s.Seq) }
+
+// end deletes the point. It emits no event: in the hook of a removal, the removed member would get it after their last one.
+func (s share) end(tx *entity.Tx) {
+	shares.Delete(tx, s.LiveShareKey)
+	tx.CancelTold(s.timer(), &pb.EndLiveRequest{})
+	tx.Tell(entity.User(tx.Self().Tenant, conversation.Name(tx, s.Member)), &pb.NoteLiveRequest{ConversationId: tx.Self().ID, Seq: s.Seq})
+	var readers []uint64
+	for key, m := range conversation.Present.Scan(tx, nil) {
+		if m.From <= s.Seq {
+			readers = append(readers, key.User)
+		}
+	}
+	tx.SignalUnsigned(readers, &pb.LiveEnded{Seq: s.Seq}) // It may be the sender's guardian who has ended it.
+}
+
+func endIf(tx *entity.Tx, ends func(share) bool) {
+	for _, s := range all(tx) {
+		if ends(s) {
+			s.end(tx)
+		}
+	}
+}
+
+// endOf ends the live location of a member, who may be nil.
+func endOf(tx *entity.Tx, m *pb.Member) {
+	endIf(tx, func(s share) bool { return s.Member == m.GetNumber() })
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	for key, row := range shares.Scan(tx, pb.LiveShareBySeq(gone.Seq)) {
+		share{key, row}.end(tx)
+	}
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	endIf(tx, func(s share) bool { return gone.From <= s.Seq && s.Seq <= gone.Through })
+	return nil
+}
+
+func left[E interface {
+	entity.Message
+	GetUserId() string
+}](tx *entity.Tx, who E) error {
+	m, _ := conversation.Member(tx, who.GetUserId())
+	endOf(tx, m)
+	return nil
+}
+
+func endsAll[E entity.Message](tx *entity.Tx, _ E) error {
+	endIf(tx, func(share) bool { return true })
+	return nil
+}
+
+// shut ends the live location of somebody who blocks the other person of a direct conversation, to whom it looks like
+// a Stop. That of the other person goes on for nobody: its end would tell them of the block.
+func shut(tx *entity.Tx, req *pb.ShutDirectRequest) error {
+	if m, _ := conversation.Member(tx, tx.Caller().User); req.Blocked {
+		endOf(tx, m)
+	}
+	return nil
+}
+
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	m, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	endOf(tx, m)
+	return nil
+}
+
+func check(v *entity.View, report func(sentence string)) {
+	for _, s := range all(v) {
+		if _, here := conversation.Member(v, conversation.Name(v, s.Member)); !here {
+			report(fmt.Sprintf("the live location of message %d is that of somebody who is not a member", s.Seq))
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package live
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// maxOwn bounds the conversations in which one person shares a live location. Their device sends each point to each.
+const maxOwn = 10
+
+var owned = entity.TableBy[pb.OwnLiveShareKey]()
+
+func mayStart(v *entity.View, req *pb.MayStartLiveRequest) (*pb.MayStartLiveResponse, error) {
+	switch first := user.Required(v); {
+	case first != "":
+		return nil, entity.Errorf(entity.Denied, "%s", first)
+	case !user.Consented(v, purpose):
+		return nil, entity.Errorf(entity.Denied, "agree first that the members of a conversation see where you are (Consents.Give)")
+	case full(v, req.ConversationId):
+		return nil, entity.Errorf(entity.TooLarge, "you can share a live location in at most %d conversations at a time", maxOwn)
+	}
+	device := v.Caller().Device
+	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, DeadThrough: deadThrough(v, device)}}, nil
+}
+
+// full reports whether the user has no room for a live location in a conversation.
+func full(v entity.Viewer, conversation uint64) bool {
+	others := 0
+	for key := range owned.Scan(v, nil) {
+		if key.Conversation != conversation {
+			others++
+		}
+	}
+	return others >= maxOwn
+}
+
+func deadThrough(v entity.Viewer, device string) int64 {
+	dead, _ := user.SignedOut.Get(v)
+	return user.DeadThrough(dead, device)
+}
+
+// lasts reports whether nothing has happened to the user that ends a live location.
+func lasts(v entity.Viewer, from *pb.LiveSource) bool {
+	return offered.Of(v) && user.Consented(v, purpose) && user.Required(v) == "" && !user.IsErased(v) &&
+		deadThrough(v, from.GetDevice()) == from.GetDeadThrough()
+}
+
+// note checks again what mayStart has: until now, nothing that happened to the user could find this live location.
+func note(tx *entity.Tx, req *pb.NoteLiveRequest) (*pb.NoteLiveResponse, error) {
+	key := pb.OwnLiveShareKey{Conversation: req.ConversationId}
+	switch row, _ := owned.Get(tx, key); {
+	case req.Until == 0 && row.GetSeq() == req.Seq:
+		owned.Delete(tx, key)
+		tx.Emit(&pb.OwnLiveChanged{})
+	case req.Until == 0:
+	case !lasts(tx, req.Source) || full(tx, req.ConversationId):
+		recall(tx, key, req.Seq)
+	default:
+		owned.Put(tx, key, &pb.OwnLiveShare{Seq: req.Seq, Until: req.Until, Device: req.Source.GetDevice()})
+		tx.Emit(&pb.OwnLiveChanged{})
+	}
+	return &pb.NoteLiveResponse{}, nil
+}
+
+// viewers runs on the sender. They have chosen the conversation, so its members count as acquainted.
+func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersResponse, error) {
+	resp := &pb.LiveViewersResponse{Lasts: lasts(v, req.Source)}
+	if !resp.Lasts {
+		return resp, nil
+	}
+	minor := user.Minor(v)
+	for _, id := range req.Among {
+		if other := user.PersonOf(v, id); user.May(v, user.Other{Caller: other, Acquainted: true, Unchosen: minor}, pb.Act_SEE_LIVE).Allowed {
+			resp.Users = append(resp.Users, other.Number)
+		}
+	}
+	return resp, nil
+}
+
+func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.OwnLiveResponse{}
+	if !offered.Of(v) {
+		return resp, nil
+	}
+	resp.MostSeconds = uint32(longest.Of(v) / time.Second)
+	for key, row := range owned.Scan(v, nil) {
+		if row.Until > v.Now().UnixMilli() {
+			resp.Live = append(resp.Live, &pb.OwnLiveResponse_Item{ConversationId: key.Conversation, Seq: row.Seq, Until: row.Until, Here: row.Device == v.Caller().Device})
+		}
+	}
+	return resp, nil
+}
+
+// recall ends a live location of the user. The conversation answers with a Note.
+func recall(tx *entity.Tx, key pb.OwnLiveShareKey, seq uint64) {
+	tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.EndLiveRequest{Seq: seq})
+}
+
+func recallsAll[E entity.Message](tx *entity.Tx, _ E) error {
+	for key, row := range owned.Scan(tx, nil) {
+		recall(tx, key, row.Seq)
+	}
+	return nil
+}
+
+func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+	if said.Purpose != purpose.Name {
+		return nil
+	}
+	return recallsAll(tx, said)
+}
+
+// signedOut ends what a device can no longer keep true. It may have been a thief's.
+func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+	for key, row := range owned.Scan(tx, nil) {
+		if row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId {
+			recall(tx, key, row.Seq)
+		}
+	}
+	return nil
+}
