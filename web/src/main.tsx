@@ -9,6 +9,7 @@ import { ended, open } from './api/link.ts';
 import { displaces, keep, session, takeLink } from './api/session.ts';
 import { keys } from './keys.ts';
 import { Chats } from './dialogs/list.tsx';
+import { own } from './live/own.ts';
 import { PersonFace } from './look/face.tsx';
 import { hearHolding } from './look/hold.ts';
 import { Icon, Logo } from './look/icons.tsx';
@@ -41,6 +42,7 @@ function App() {
   return (
     <>
       <Strip />
+      {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
       <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
         <Rail />
         <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />

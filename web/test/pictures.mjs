@@ -76,7 +76,7 @@ async function town(world, ann) {
   for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
-  return { ...await withFiles(world, ann, priya, tomas), ann, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+  return { ...await withFiles(world, ann, priya, tomas), ann, priya, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
 }
 
 /** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
@@ -103,7 +103,7 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ ann, direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
+const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
@@ -112,6 +112,21 @@ const screens = ({ ann, direct, group, channel, friend, contact, stranger, photo
   const hidden = async (page) => { await ann.call('Consents.Withdraw', { purpose: 'nearby' }); await page.locator('.sharing.off').waitFor(); };
   const consent = async (page) => { await hidden(page); await page.locator('.sharing .main').click(); await page.locator('dialog').waitFor(); };
   const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) .one').first().waitFor(); };
+  const locations = async (page) => { await page.locator('.composer .i-attach').click(); await page.locator('[role=menu] .i-place').click(); await page.locator('.ways').waitFor(); };
+  const share = async (page) => { await locations(page); await page.locator('.ways .i-pulse').click(); };
+  /** walking lets Ann share her live location, and Priya come towards her. */
+  const walking = async (page) => {
+    for (const person of [ann, priya]) await person.call('Consents.Give', { purpose: 'live_location', version: 1 });
+    await priya.call('Messages.Send', { conversation_id: direct, content: { location: { latitude: 48.8584, longitude: 2.2945, name: 'The harbour' } } });
+    await share(page);
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    const { seq } = await priya.call('Live.Start', { conversation_id: direct, seconds: 3600 });
+    for (const [i, north] of [0.004, 0.002].entries()) {
+      await page.waitForTimeout(5100); // The pace of the server.
+      await priya.call('Live.Move', { conversation_id: direct, seq, near_m: 300, point: { latitude: geolocation.latitude + north, longitude: geolocation.longitude + 0.003 / (i + 1), accuracy_m: 40, heading: 205 } });
+    }
+    await page.locator('.lives .i-bell').waitFor();
+  };
   return {
     chats: ['#/'],
     direct: [`#/c/${direct}`],
@@ -161,6 +176,10 @@ const screens = ({ ann, direct, group, channel, friend, contact, stranger, photo
     'nearby-time': ['#/nearby', async (page) => { await shown(page); await page.locator('.until').first().click(); }],
     'nearby-consent': ['#/nearby', consent],
     'nearby-hidden': ['#/nearby', hidden],
+    'live-start': [`#/c/${direct}`, locations],
+    'live-consent': [`#/c/${direct}`, async (page) => { await ann.call('Consents.Withdraw', { purpose: 'live_location' }); await share(page); await page.locator('.agreeing').waitFor(); }],
+    'live-chat': [`#/c/${direct}`, walking],
+    'live-map': [`#/c/${direct}`, async (page) => { await walking(page); await page.locator('.glimpse').last().click(); await page.locator('dialog .walker').nth(1).waitFor(); }],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],

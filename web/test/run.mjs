@@ -14,6 +14,7 @@ import './budget.test.mjs';
 import './more.test.mjs';
 import './profiles.test.mjs';
 import './people.test.mjs';
+import './live.test.mjs';
 import './modes.test.mjs';
 import './pages.test.mjs';
 import './nearby.test.mjs';

@@ -14,7 +14,7 @@ import { t } from '../text/index.ts';
 import { choose } from './chosen.ts';
 import { answer, edit, editable } from './composer.tsx';
 import { pickEmoji } from './emojis.ts';
-import { openForward } from './forward.ts';
+import { forwardable, openForward } from './forward.ts';
 import { revocable } from './limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollNow } from './polls.ts';
@@ -45,7 +45,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const items: (Item | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
-    !kept && !message.body.content?.image?.once && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    !kept && forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
     closable(d, message) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id: conversation, seq }) },

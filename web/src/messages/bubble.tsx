@@ -11,6 +11,7 @@ import { Carried, frameOf } from '../files/frame.tsx';
 import { Views } from '../groups/views.tsx';
 import { hue, isArt } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { openPerson } from '../profiles/open.tsx';
@@ -46,6 +47,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
       {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
       {isPoll(body) ? <Poll dialog={d} message={message} />
+        : body.content.location || body.content.live ? <div class="located"><Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet /></div>
         : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
       <span class="at" title={moment(message.at)}>
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
@@ -57,6 +59,8 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
     </div>
   );
 }
+
+const place = () => import('../live/place.tsx');
 
 /** opens are the ways to the menu of a message, besides its button. */
 const opens = (menu: (e: Event) => void) => ({ onContextMenu: menu, onKeyDown(e: KeyboardEvent) { if (e.key === 'Enter' && e.target === e.currentTarget) menu(e); } });

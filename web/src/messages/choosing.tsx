@@ -12,7 +12,7 @@ import { confirm } from '../look/sheet.tsx';
 import { t } from '../text/index.ts';
 import { remove } from './actions.tsx';
 import { stopChoosing } from './chosen.ts';
-import { openForward } from './forward.ts';
+import { forwardable, openForward } from './forward.ts';
 import { revocable } from './limits.ts';
 
 export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
@@ -34,7 +34,7 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
       <button class="icon" aria-label={t.cancel} onClick={stopChoosing}><Icon name="x" /></button>
       <b class="grow text cut" role="status">{t.chosen(messages.length)}</b>
       {!d.info?.protected && <><button class="icon" aria-label={t.copy} title={t.copy} disabled={none} onClick={copy}><Icon name="copy" /></button>
-      <button class="icon" aria-label={t.forward} title={t.forward} disabled={none || messages.some((m) => m.body.content?.image?.once)} onClick={() => void openForward(conversation, seqs)}><Icon name="forward" /></button></>}
+      <button class="icon" aria-label={t.forward} title={t.forward} disabled={none || !messages.every(forwardable)} onClick={() => void openForward(conversation, seqs)}><Icon name="forward" /></button></>}
       <button class="icon" aria-label={t.delete} title={t.delete} disabled={none} aria-haspopup="menu" onClick={(e) => deleteMenu(e, d, messages)}><Icon name="bin" /></button>
     </div>
   );

@@ -1,5 +1,8 @@
 import { h } from 'preact';
 import { openSheet } from '../look/sheet.tsx';
+import type { Message } from '../store/log.ts';
+
+export const forwardable = ({ body: { content } }: Message) => !content?.image?.once && !content?.live;
 
 /** openForward asks where copies of some messages are to go. */
 export async function openForward(conversation: number, seqs: number[]) {

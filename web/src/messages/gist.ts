@@ -16,6 +16,7 @@ export function gist(message: MessageSent | undefined): string {
   if (c.sticker) return `${c.sticker.emoji ?? ''} ${t.sticker}`.trim();
   if (c.link) return c.link.title || c.link.url || t.link;
   if (c.location) return c.location.name || t.location;
+  if (c.live) return t.liveLocation;
   if (c.contact) return c.contact.name || t.contact;
   return t.newer;
 }

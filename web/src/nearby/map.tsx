@@ -2,8 +2,9 @@
 // There is no coast: that of Natural Earth is off by more than an area is wide (see ARCHITECTURE.md).
 
 import { useSignal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { language, t } from '../text/all.ts';
+import { useEffect, useRef } from 'preact/hooks';
+import { distance, Ruler, useRoom } from '../look/ground.tsx';
+import { t } from '../text/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
 import { say } from './words.ts';
 
@@ -12,18 +13,13 @@ const hexagon = (x: number, y: number): Outline => [0, 1, 2, 3, 4, 5].map((i) =>
 const steps = Array.from({ length: 13 }, (_, i) => i - 6);
 const example: Outlines = { own: hexagon(0, 0), around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))) };
 
-/** The scale is the longest of these distances, in km, that has room in so many px. */
-const scale = { kms: [0.1, 0.2, 0.5, 1, 2, 5, 10, 20], px: 160 };
+/** longestRuler is in px. */
+const longestRuler = 160;
 
 export function AreaMap({ area }: { area?: string }) {
   const box = useRef<HTMLElement>(null);
-  const room = useSignal(0); // The shorter side, in px.
+  const room = useRoom(box);
   const drawn = useSignal<{ area: string; outlines?: Outlines } | undefined>(undefined);
-  useLayoutEffect(() => {
-    const watch = new ResizeObserver(([entry]) => { room.value = Math.min(entry!.contentRect.width, entry!.contentRect.height); });
-    watch.observe(box.current!);
-    return () => watch.disconnect();
-  }, []);
   useEffect(() => {
     if (area) import('./outlines.ts').then((m) => { drawn.value = { area, outlines: m.outlines(area) }; }, () => { drawn.value = { area }; });
   }, [area]);
@@ -31,7 +27,7 @@ export function AreaMap({ area }: { area?: string }) {
   const outlines = area ? ready && drawn.value?.outlines : example;
   return (
     <figure class={`ground${area ? '' : ' nowhere'}`} ref={box}>
-      {outlines ? room.value > 0 && <Drawing outlines={outlines} room={room.value} real={Boolean(area)} /> : ready && <p class="nothing small soft">{t.notLoaded}</p>}
+      {outlines ? room > 0 && <Drawing outlines={outlines} room={room} real={Boolean(area)} /> : ready && <p class="nothing small soft">{t.notLoaded}</p>}
     </figure>
   );
 }
@@ -41,15 +37,12 @@ function Drawing({ outlines: { own, around }, room, real }: { outlines: Outlines
   const radius = Math.min(room * 0.24, 40 + room * 0.08); // In px.
   const perKm = radius / radiusKm;
   const path = (outline: Outline) => `M${outline.map((corner) => corner.map((km) => (km * perKm).toFixed(1))).join('L')}Z`;
-  const bar = scale.kms.findLast((km) => km * perKm <= scale.px) ?? scale.kms[0]!;
   return (
     <>
       <svg class="cells" aria-hidden="true" style={{ '--radius': `${radius}px` }}><svg x="50%" y="50%"><path d={around.map(path).join('')} /></svg></svg>
       <svg class="area" role="img" aria-label={real ? say.mapSays(distance(2 * radiusKm)) : say.noArea}><svg x="50%" y="50%"><path d={path(own)} /></svg></svg>
       <figcaption style={{ '--radius': `${radius}px` }}>{real ? <><b>{say.yourArea}</b>{say.thisMuch}</> : <><b>{say.noArea}</b>{say.noAreaSays}</>}</figcaption>
-      {real && <span class="ruler tiny" aria-hidden="true"><i style={{ width: `${bar * perKm}px` }} />{distance(bar)}</span>}
+      {real && <Ruler perKm={perKm} most={longestRuler} />}
     </>
   );
 }
-
-const distance = (km: number) => (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, { style: 'unit', unit: km < 0.8 ? 'meter' : 'kilometer', maximumSignificantDigits: km < 10 ? 1 : 2 });

@@ -65,7 +65,7 @@ export function Looks() {
 
 function Card({ seen: { card, decisions }, who }: { seen: Seen; who: string }) {
   const why = (d: PrivacyDecision) => (d.reason === 'RULE' ? say.audiences[d.audience as Chosen].only : d.reason === 'MINOR' ? say.asMinor : say.notFor(who));
-  const hidden = decisions.filter((d) => d.act !== 'SEE_NEARBY' || offered.value)
+  const hidden = decisions.filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || offered.value))
     .filter((d) => !d.allowed && d.act! in say.acts && d.act !== 'SEND_MESSAGE'); // The button says that.
   return (
     <>

@@ -3,6 +3,7 @@
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
+import { own } from '../live/own.ts';
 import { offered } from '../nearby/own.ts';
 import { number } from '../text/all.ts';
 import { isMinor } from './age.tsx';
@@ -24,7 +25,7 @@ export function Privacy() {
       <p class="soft">{say.atOnce}</p>
       <h2>{say.whoCanSee}</h2>
       <Rows>
-        {seeing.filter((act) => act !== 'SEE_NEARBY' || offered.value).map((act) => <Rule key={act} act={act} />)}
+        {seeing.filter((act) => (act === 'SEE_LIVE' ? own.value.most_seconds : act !== 'SEE_NEARBY' || offered.value)).map((act) => <Rule key={act} act={act} />)}
         <Switch name={say.readReceipts} hint={say.readReceiptsSays} on={sharing.value} set={(on) => void sharing.does('Receipts.SetSharing', { on }).catch(() => {})} />
       </Rows>
       <h2>{say.whoCanReach}</h2>

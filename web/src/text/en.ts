@@ -176,6 +176,7 @@ export const en = {
   sticker: 'Sticker',
   link: 'Link',
   location: 'Location',
+  liveLocation: 'Live location',
   contact: 'Contact',
 };
 

@@ -153,5 +153,6 @@ export const ru: Text = {
   sticker: 'Стикер',
   link: 'Ссылка',
   location: 'Место',
+  liveLocation: 'Трансляция геопозиции',
   contact: 'Контакт',
 };

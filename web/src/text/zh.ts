@@ -153,5 +153,6 @@ export const zh: Text = {
   sticker: '贴纸',
   link: '链接',
   location: '位置',
+  liveLocation: '实时位置',
   contact: '名片',
 };

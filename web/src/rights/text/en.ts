@@ -47,6 +47,7 @@ export const en = {
   purposes: {
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
     encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
+    live_location: { name: 'Your live location', says: 'To show those in a chat where you are, for as long as you choose. If this is off, every live location of yours ends at once.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
   },
 

@@ -1,0 +1,27 @@
+// The words of locations. They are loaded with their screens, in the language of the page.
+
+import { say as nearby } from '../nearby/words.ts';
+import { also, lasting, type Language } from '../text/index.ts';
+import type { Failure } from './sending.ts';
+import { minute } from './shares.ts';
+import type { Words } from './text/en.ts';
+
+const load: Record<Language, () => Promise<Words>> = {
+  en: async () => (await import('./text/en.ts')).en,
+  ru: async () => (await import('./text/ru.ts')).ru,
+  zh: async () => (await import('./text/zh.ts')).zh,
+};
+
+/** say is read when something is drawn, like `t`. */
+export let say: Words;
+
+await also(async (next) => { say = await load[next](); });
+
+export const why = (failure: Failure) => (failure === 'rough' ? say.rough : nearby.troubles[failure]);
+
+/** left says how long something still lasts: in minutes, and from two hours on in hours. */
+export function left(until: number): string {
+  void minute.value;
+  const minutes = Math.max(1, Math.round((until - Date.now()) / 60_000));
+  return say.left(lasting(minutes < 120 ? minutes * 60 : Math.round(minutes / 60) * 3600));
+}
