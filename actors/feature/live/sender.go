@@ -14,9 +14,9 @@ const maxOwn = 10
 var owned = entity.TableBy[pb.OwnLiveShareKey]()
 
 func mayStart(v *entity.View, req *pb.MayStartLiveRequest) (*pb.MayStartLiveResponse, error) {
-	switch first := user.Required(v); {
-	case first != "":
-		return nil, entity.Errorf(entity.Denied, "%s", first)
+	switch {
+	case user.Required(v) != "":
+		return nil, entity.Errorf(entity.Denied, "do first what this server requires of you (Devices.Requirements)")
 	case !user.Consented(v, purpose):
 		return nil, entity.Errorf(entity.Denied, "agree first that the members of a conversation see where you are (Consents.Give)")
 	case full(v, req.ConversationId):
