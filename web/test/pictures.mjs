@@ -112,8 +112,8 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
   const hidden = async (page) => { await ann.call('Consents.Withdraw', { purpose: 'nearby' }); await page.locator('.sharing.off').waitFor(); };
   const consent = async (page) => { await hidden(page); await page.locator('.sharing .main').click(); await page.locator('dialog').waitFor(); };
   const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) .one').first().waitFor(); };
-  const locations = async (page) => { await page.locator('.composer .i-attach').click(); await page.locator('[role=menu] .i-place').click(); await page.locator('.ways').waitFor(); };
-  const share = async (page) => { await locations(page); await page.locator('.ways .i-pulse').click(); };
+  const locations = async (page) => { await page.locator('.composer .i-attach').click(); await page.locator('[role=menu] .i-place').click(); await page.locator('.locating').waitFor(); };
+  const share = async (page) => { await locations(page); await page.locator('.locating .i-pulse').click(); };
   /** walking lets Ann share her live location, and Priya come towards her. */
   const walking = async (page) => {
     for (const person of [ann, priya]) await person.call('Consents.Give', { purpose: 'live_location', version: 1 });

@@ -63,7 +63,7 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
   }
   return (
     <Sheet title={t.location}>
-      <div class="pad scroll ways">
+      <div class="pad scroll locating">
         <Rows><li><button class="wide" onClick={send}><Icon name="place" /><Name name={say.sendHere} hint={say.sendHereSays} /></button></li></Rows>
         {most > 0 && (d.peer || d.info?.type === 'GROUP') && (
           <Rows>

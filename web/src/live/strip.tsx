@@ -24,7 +24,7 @@ function One({ item }: { item: Item }) {
   const stops = stopping(conversation, seq);
   const failure = item.here && trouble.value;
   return (
-    <p class={failure ? 'strip' : 'strip fine'}>
+    <p class={failure ? 'strip' : 'strip going'}>
       <Icon name={failure ? 'warn' : 'pulse'} small />
       <span class="grow">
         <a href={toChat(conversation, seq)}>{say.sharingIn(chat ? titleOf(chat) : '…')}</a>
