@@ -48,8 +48,14 @@ func (d *driver) walkOn() {
 				&pb.LiveNowRequest{ConversationId: id}, &pb.StopLiveRequest{ConversationId: id, Seq: seq}, &pb.RevokeRequest{ConversationId: id, Seq: seq},
 				&pb.WithdrawConsentRequest{Purpose: "live_location"}, &pb.OwnLiveRequest{}, &pb.LeaveRequest{ConversationId: id},
 			}
-			d.planned = append(d.planned, d.own(tr.by, move), nil, d.own(tr.by, end[d.w.rng.IntN(len(end))]))
-			d.plan(d.pick(people...), "Live.Now", &pb.LiveNowRequest{ConversationId: id})
+			if late := d.pick(people...); t.group && late != tr.by.User && d.one(2) {
+				d.plan(late, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+				d.plan(late, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+			}
+			d.planned = append(d.planned, d.own(tr.by, move), nil, d.own(tr.by, end[d.w.rng.IntN(len(end))]), nil)
+			for _, user := range people {
+				d.plan(user, "Live.Now", &pb.LiveNowRequest{ConversationId: id})
+			}
 		}
 	}
 }
