@@ -180,6 +180,10 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'live-consent': [`#/c/${direct}`, async (page) => { await ann.call('Consents.Withdraw', { purpose: 'live_location' }); await share(page); await page.locator('.agreeing').waitFor(); }],
     'live-chat': [`#/c/${direct}`, walking],
     'live-map': [`#/c/${direct}`, async (page) => { await walking(page); await page.locator('.glimpse').last().click(); await page.locator('dialog .walker').nth(1).waitFor(); }],
+    'live-ended': [`#/c/${direct}`, async (page) => { // Otherwise all later pictures would have its strip.
+      for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
+      await page.locator('.lives').waitFor({ state: 'detached' });
+    }],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],

@@ -24,7 +24,7 @@ export const ru: Words = {
   left: (time) => `Ещё ${time}`,
   updated: (at) => `Обновлено в ${at}`,
   noPoint: 'Нет данных о месте',
-  stop: 'Остановить',
+  stop: 'Стоп',
   stopping: 'Останавливаем…',
   ended: 'Завершена',
 
