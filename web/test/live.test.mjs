@@ -57,7 +57,7 @@ story('a location is sent as a message, and leads to a map only by a press', asy
 });
 
 story('two share their live locations, are told when they are near, and nothing is left', async (world) => {
-  const { ann, bob } = await two(world);
+  const { ann, bob, talk } = await two(world);
   await ann.locates('Share my live location');
   await ann.page.getByRole('dialog', { name: 'Share your live location?' }).waitFor();
   assert.equal(await ann.fixes(), 0, 'the browser was asked before the consent');
@@ -72,6 +72,7 @@ story('two share their live locations, are told when they are near, and nothing 
   await all.getByRole('combobox').selectOption('500 m');
   for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(barriers), []);
   await ann.page.reload(); // It goes on.
+  await until(500, async () => (await bob.call('Live.Now', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
   await ann.context.setGeolocation(north(1700));
   await all.getByText('Ann · 300 m').waitFor(slowly);
   await all.getByText('Ann is near: 300 m').waitFor(slowly);
