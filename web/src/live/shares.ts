@@ -6,6 +6,7 @@ import { call, open, type Refused } from '../api/link.ts';
 import type { LiveItem, LivePoint } from '../api/types.gen.ts';
 import { each } from '../store/each.ts';
 import { hear } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 
 /** A Share has the points that this page has seen, the newest last: without a map, they are what shows a movement. */
 export interface Share extends LiveItem { seq: number; trail: readonly LivePoint[] }
@@ -71,7 +72,7 @@ setInterval(() => {
   minute.value++;
   for (const [conversation, there] of shares.all()) {
     if (!shown.has(conversation)) there.value = { list: [], through: 0 };
-    else if (!open.value) there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > Date.now()) };
+    else if (!open.value) there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
     else if (there.value.list.length) refresh(conversation); // Signals may be lost.
   }
 }, 60_000);

@@ -1,6 +1,7 @@
 // The words of locations. They are loaded with their screens, in the language of the page.
 
 import { say as nearby } from '../nearby/words.ts';
+import { serverNow } from '../store/time.ts';
 import { also, lasting, type Language } from '../text/index.ts';
 import type { Failure } from './sending.ts';
 import { minute } from './shares.ts';
@@ -22,6 +23,6 @@ export const why = (failure: Failure) => (failure === 'rough' ? say.rough : near
 /** left says how long something still lasts: in minutes, and from two hours on in hours. */
 export function left(until: number): string {
   void minute.value;
-  const minutes = Math.max(1, Math.round((until - Date.now()) / 60_000));
+  const minutes = Math.max(1, Math.round((until - serverNow()) / 60_000));
   return say.left(lasting(minutes < 120 ? minutes * 60 : Math.round(minutes / 60) * 3600));
 }
