@@ -195,6 +195,7 @@ func (d *driver) end() {
 	d.compareMeetings()
 	d.comparePlaces()
 	d.compareFiles()
+	d.compareTrails()
 	d.verify()
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)

@@ -28,6 +28,14 @@ func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
 	return unmet
 }
 
+// RequireMet returns an error if the user has to do something first. The gateway has said what, unless it has only just come up.
+func RequireMet(v entity.Viewer) error {
+	if len(Requirements(v)) > 0 {
+		return entity.Errorf(entity.Denied, "this account is restricted (Devices.Requirements says why)")
+	}
+	return nil
+}
+
 // Required says what the user has to do first, or returns "".
 func Required(v entity.Viewer) string {
 	unmet := Requirements(v)

@@ -69,13 +69,13 @@ var (
 
 // requireOn returns an error if the user has no encounters.
 func requireOn(v entity.Viewer) error {
-	switch first := user.Required(v); {
+	switch unmet := user.RequireMet(v); {
 	case !offered.Of(v):
 		return entity.Errorf(entity.Unsupported, "encounters are not offered here")
 	case user.Minor(v):
 		return entity.Errorf(entity.Denied, "encounters are only for adults")
-	case first != "":
-		return entity.Errorf(entity.Denied, "%s", first)
+	case unmet != nil:
+		return unmet
 	case !user.Consented(v, purpose):
 		return entity.Errorf(entity.Denied, "agree first that people whom you meet hear of it (Consents.Give)")
 	}

@@ -102,13 +102,13 @@ func requireAllowed(v entity.Viewer) error {
 
 // requireAdult returns an error if no consent can let the user take part.
 func requireAdult(v entity.Viewer) error {
-	switch first := user.Required(v); {
+	switch unmet := user.RequireMet(v); {
 	case !offered.Of(v):
 		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
 	case user.Minor(v):
 		return entity.Errorf(entity.Denied, "people nearby are only for adults")
-	case first != "":
-		return entity.Errorf(entity.Denied, "%s", first)
+	case unmet != nil:
+		return unmet
 	}
 	return nil
 }

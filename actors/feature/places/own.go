@@ -27,10 +27,7 @@ func requireFit(v entity.Viewer) error {
 	if user.Minor(v) {
 		return entity.Errorf(entity.Denied, "the map is only for adults")
 	}
-	if first := user.Required(v); first != "" {
-		return entity.Errorf(entity.Denied, "%s", first)
-	}
-	return nil
+	return user.RequireMet(v)
 }
 
 func ownPlaces(v entity.Viewer) (ids []uint64) {

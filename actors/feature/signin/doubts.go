@@ -1,12 +1,12 @@
 package signin
 
 import (
-	"math"
 	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
+	"kith/geo"
 )
 
 const (
@@ -14,7 +14,6 @@ const (
 	manyTries, manyDevices = 3, 2
 	// fastestKmPerHour is the speed of a plane.
 	fastestKmPerHour = 1000
-	earthRadiusKm    = 6371
 )
 
 // doubts returns what is unusual about a sign-in on a new device.
@@ -51,10 +50,7 @@ func journey(from, to *pb.Region) time.Duration {
 	if from == nil || to == nil {
 		return 0
 	}
-	const degree = math.Pi / 180
-	sinFrom, cosFrom := math.Sincos(float64(from.Latitude) * degree)
-	sinTo, cosTo := math.Sincos(float64(to.Latitude) * degree)
-	cos := sinFrom*sinTo + cosFrom*cosTo*math.Cos(float64(to.Longitude-from.Longitude)*degree)
-	km := earthRadiusKm*math.Acos(max(-1, min(1, cos))) - float64(from.RadiusKm) - float64(to.RadiusKm)
+	point := func(r *pb.Region) geo.Point { return geo.Point{Lat: float64(r.Latitude), Lng: float64(r.Longitude)} }
+	km := geo.Metres(point(from), point(to))/1000 - float64(from.RadiusKm) - float64(to.RadiusKm)
 	return time.Duration(max(0, km)) * time.Hour / fastestKmPerHour
 }

@@ -2,14 +2,15 @@
 // There is no coast: that of Natural Earth is off by more than an area is wide (see ARCHITECTURE.md).
 
 import { useSignal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { Place } from '../api/types.gen.ts';
 import { Face } from '../look/face.tsx';
+import { distance, round, Ruler, useSize } from '../look/ground.tsx';
 import { Icon } from '../look/icons.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../text/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
-import { distance, howMany, type Around } from './places.tsx';
+import { howMany, type Around } from './places.tsx';
 import { km, pins, type Box, type Point } from './spots.ts';
 import { say } from './words.ts';
 
@@ -18,8 +19,8 @@ const hexagon = (x: number, y: number): Outline => [0, 1, 2, 3, 4, 5].map((i) =>
 const steps = Array.from({ length: 13 }, (_, i) => i - 6);
 const example: Outlines = { own: hexagon(0, 0), around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))) };
 
-/** The scale is the longest of these distances, in km, that has room in so many px. */
-const scale = { kms: [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20], px: 160 };
+/** longestRuler is in px. */
+const longestRuler = 160;
 
 /** A wide map has room for one of the nearest places in so many px. It shows from so few to so many px for a km. */
 const fit = { px: 100, least: 3, most: 3000 };
@@ -29,13 +30,8 @@ interface Drawn { area: string; outlines?: Outlines; middle?: Point }
 /** AreaMap is about the person's area or, if it is wide, about the places around them. */
 export function AreaMap({ area, around, wide }: { area?: string; around?: Around; wide?: boolean }) {
   const box = useRef<HTMLElement>(null);
-  const size = useSignal<readonly [number, number]>([0, 0]); // In px.
+  const size = useSize(box);
   const drawn = useSignal<Drawn | undefined>(undefined);
-  useLayoutEffect(() => {
-    const watch = new ResizeObserver(([entry]) => { size.value = [entry!.contentRect.width, entry!.contentRect.height]; });
-    watch.observe(box.current!);
-    return () => watch.disconnect();
-  }, []);
   useEffect(() => {
     if (area) import('./outlines.ts').then((m) => { drawn.value = { area, outlines: m.outlines(area), middle: m.middleOf(area) }; }, () => { drawn.value = { area }; });
   }, [area]);
@@ -46,7 +42,7 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Around
   return (
     <figure class={`ground${area || here ? '' : ' nowhere'}`} ref={box}>
       {outlines || middle
-        ? size.value[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size.value} wide={wide} />
+        ? size[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size} wide={wide} />
         : ready && <p class="nothing small soft">{t.notLoaded}</p>}
     </figure>
   );
@@ -64,7 +60,7 @@ function Drawing({ outlines, middle, places, size, wide }: Scene) {
   const perKm = Math.max(fit.least, Math.min(close, (room / 2 - 36) / furthest)) * zoom.value;
   const radius = outlines ? radiusKm * perKm : 8; // In px.
   const path = (outline: Outline) => `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
-  const bar = scale.kms.findLast((far) => far * perKm <= scale.px) ?? scale.kms[0]!;
+  const bar = round(perKm, longestRuler);
   const [title, more] = !outlines ? [say.youAreHere, say.onlyThisPage] : middle ? [say.yourArea, say.thisMuch] : wide ? [say.noPlacesDrawn, say.noPlacesDrawnSays] : [say.noArea, say.noAreaSays];
   const [right, bottom] = [size[0] / 2, size[1] / 2];
   const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
@@ -85,7 +81,7 @@ function Drawing({ outlines, middle, places, size, wide }: Scene) {
           {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
         </a>
       ))}
-      {middle && <span class="ruler tiny" aria-hidden="true"><i style={{ width: `${bar * perKm}px` }} />{distance(bar)}</span>}
+      {middle && <Ruler perKm={perKm} most={longestRuler} />}
       {middle && places.length > 0 && <span class="zoom card">{zooms(2, say.closer, 'plus')}{zooms(0.5, say.further, 'minus')}</span>}
     </>
   );

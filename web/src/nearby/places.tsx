@@ -5,10 +5,11 @@ import { useEffect } from 'preact/hooks';
 import { call, open, Refused } from '../api/link.ts';
 import type { Place } from '../api/types.gen.ts';
 import { Face } from '../look/face.tsx';
+import { distance } from '../look/ground.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Wait } from '../look/wait.tsx';
 import { toChat } from '../route.ts';
-import { ahead, language, t } from '../text/all.ts';
+import { ahead, t } from '../text/all.ts';
 import { complain, position, trouble } from './locate.ts';
 import { gather, km, type Point, type Spots } from './spots.ts';
 import { say } from './words.ts';
@@ -77,7 +78,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
         <li key={p.conversation_id}><a class="one" href={toChat(p.conversation_id!)}>
           <Face id={p.conversation_id!} name={p.name ?? ''} size={44} square />
           <span class="grow"><span class="who"><b class="cut" dir="auto">{p.name}</b></span>
-            <span class="small soft cut">{[distance(km(found.from, p)), howMany(p), p.until && say.until(ahead(p.until))].filter(Boolean).join(' · ')}</span></span>
+            <span class="small soft cut">{[distance(Math.max(0.01, km(found.from, p))), howMany(p), p.until && say.until(ahead(p.until))].filter(Boolean).join(' · ')}</span></span>
         </a></li>
       ))}</ul>
       {found.more && <p class="note"><button class="button" onClick={() => { pages.value++; }}>{say.morePlaces}</button></p>}
@@ -86,8 +87,3 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
 }
 
 export const howMany = ({ type, members = 0 }: Place) => (type === 'CHANNEL' ? t.subscribers(members) : t.members(members));
-
-export function distance(far: number) {
-  const metres = far < 0.8;
-  return (metres ? Math.max(10, far * 1000) : far).toLocaleString(language.value, { style: 'unit', unit: metres ? 'meter' : 'kilometer', maximumSignificantDigits: far < 10 ? 1 : 2 });
-}

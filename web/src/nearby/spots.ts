@@ -1,8 +1,9 @@
 // Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
 
 import type { AroundPlacesResponse, Place } from '../api/types.gen.ts';
+import { metres, offset, type Point } from '../look/earth.ts';
 
-export interface Point { latitude?: number; longitude?: number }
+export type { Point };
 
 export interface Spots {
   places: readonly Place[]; // The nearest first.
@@ -24,17 +25,10 @@ export async function gather(from: Point, districts: readonly number[], pages: n
   return { places: [...found.values()].sort((a, b) => km(from, a) - km(from, b) || a.conversation_id! - b.conversation_id!), more: cursors.some(Boolean) };
 }
 
-const earthKm = 6371;
+/** seenFrom returns km to the east and to the south of a point. */
+export const seenFrom = (middle: Point, p: Point) => offset(middle, p).map((m) => m / 1000) as [x: number, y: number];
 
-/** seenFrom returns km to the east and to the south, as seen from above a point. That also works at the poles and at the date line. */
-export function seenFrom(middle: Point, p: Point): readonly [x: number, y: number] {
-  const { sin, cos } = Math;
-  const [lat0, lat, east] = [middle.latitude ?? 0, p.latitude ?? 0, (p.longitude ?? 0) - (middle.longitude ?? 0)].map((degrees) => degrees * Math.PI / 180) as [number, number, number];
-  return [earthKm * cos(lat) * sin(east), earthKm * (sin(lat0) * cos(lat) * cos(east) - cos(lat0) * sin(lat))];
-}
-
-/** km is the distance of two points that are in neighbouring districts. */
-export const km = (from: Point, to: Point) => Math.hypot(...seenFrom(from, to));
+export const km = (from: Point, to: Point) => metres(from, to) / 1000;
 
 /** pointIn reads "48.861, 2.336" as maps copy it, also with decimal commas. */
 export function pointIn(text: string): Required<Point> | undefined {

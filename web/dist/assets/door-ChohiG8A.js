@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./door-B5Dm7CpI.js";

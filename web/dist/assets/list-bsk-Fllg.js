@@ -1,0 +1,1 @@
+export{n as askRemove}from"./list-B7h48_Vv.js";

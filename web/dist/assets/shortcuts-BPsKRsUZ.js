@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-tW5hew0a.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-Bf1YDBsW.js","assets/first-B5k96xUj.js","assets/first-D3k6kXXZ.css"])))=>i.map(i=>d[i]);
-import{In as e,Sn as t}from"./first-B5k96xUj.js";var n={en:async()=>(await e(async()=>{let{en:e}=await import(`./en-DLnljE2r.js`);return{en:e}},[])).en,ru:async()=>(await e(async()=>{let{ru:e}=await import(`./ru-Bf1YDBsW.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await e(async()=>{let{zh:e}=await import(`./zh-cyf2mRFf.js`);return{zh:e}},[])).zh},r;await t(async e=>{r=await n[e]()});export{r as t};
