@@ -49,6 +49,10 @@ func (w *world) happened(events []*entity.Event) {
 	for _, f := range w.followers {
 		for _, e := range events {
 			if w.reg.Follower(f.name).Follows(e.Type.Number) {
+				// The id of an erased person is used again. Followers cannot tell the two logs apart: see decision 148.
+				if old := f.wanted[e.Ref]; len(old) > 0 && e.Ref.Kind == pb.Kind_USER && e.Seq <= old[len(old)-1] {
+					f.handled[e.Ref] = max(f.handled[e.Ref], old[len(old)-1])
+				}
 				f.wanted[e.Ref] = append(f.wanted[e.Ref], e.Seq)
 			}
 		}
