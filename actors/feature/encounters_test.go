@@ -211,7 +211,25 @@ func (s *server) rowsOfEncounters() map[string]int {
 	return found
 }
 
+// rowsOfPair counts the rows, also of the kernel, that have the number of a pair or those of both its people.
+func (s *server) rowsOfPair(a, b string) (n int) {
+	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+		has := func(number uint64) bool { return bytes.Contains(key, entity.Key(nil).U64(number)) }
+		if table, _ := s.reg.TableOf(key); table != "Heard" && // The host deletes these; this server does not.
+			(has(entity.Secret{}.DirectNumber(1, a, b)) || has(entity.UserNumber(1, a)) && has(entity.UserNumber(1, b))) {
+			n++
+		}
+		return true
+	})
+	return n
+}
+
 func TestNothingIsLeftOfEncounters(t *testing.T) {
+	t.Run("of who keeps them", func(t *testing.T) { nothingIsLeftOf(t, ann) })
+	t.Run("of the other", func(t *testing.T) { nothingIsLeftOf(t, "zoe") })
+}
+
+func nothingIsLeftOf(t *testing.T, ann string) {
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
 		"withdrawn":    func(s *server) { s.try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
@@ -238,11 +256,29 @@ func TestNothingIsLeftOfEncounters(t *testing.T) {
 		if name != "time is over" { // The others keep what they have reported.
 			left["ReportedWords"] -= 2
 		}
+		if n := s.rowsOfPair(ann, "bob") + s.rowsOfPair(ann, "cat"); n > 0 {
+			t.Errorf("%s: %d rows show that she has met somebody", name, n)
+		}
 		for table, n := range left {
 			if n != 0 {
 				t.Errorf("%s: %d rows too many in %s", name, n, table)
 			}
 		}
+	}
+}
+
+func TestToWithdrawDeletesTheMeetingsWithManyPeople(t *testing.T) {
+	s := newServer(t)
+	s.wantsEncounters("mia")
+	for c := 'a'; c < 'u'; c++ {
+		s.wantsEncounters(string(c))
+		s.phonesSay("mia", string(c))
+	}
+	s.passes(toldBy)
+	met := len(s.hasMet("mia"))
+	do[*pb.WithdrawConsentResponse](s, caller(1, "mia"), "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"})
+	if left := s.rowsOfEncounters(); met != 20 || len(left) != 1 || left["ReportedWords"] != 20 {
+		t.Errorf("she has met %d, and the tables have %v; want 20, and only what the others have reported", met, left)
 	}
 }
 

@@ -660,7 +660,7 @@ func (*RetractWordsResponse) Descriptor() ([]byte, []int) {
 type MetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Whom the caller has met.
+	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -702,9 +702,9 @@ func (x *MetRequest) GetPart() uint32 {
 	return 0
 }
 
-func (x *MetRequest) GetUserId() string {
+func (x *MetRequest) GetOtherId() string {
 	if x != nil {
-		return x.UserId
+		return x.OtherId
 	}
 	return ""
 }
@@ -748,6 +748,7 @@ func (*MetResponse) Descriptor() ([]byte, []int) {
 type RevealRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
+	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -789,6 +790,13 @@ func (x *RevealRequest) GetPart() uint32 {
 	return 0
 }
 
+func (x *RevealRequest) GetOtherId() string {
+	if x != nil {
+		return x.OtherId
+	}
+	return ""
+}
+
 type RevealResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -827,6 +835,7 @@ func (*RevealResponse) Descriptor() ([]byte, []int) {
 
 type UnmeetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -859,6 +868,13 @@ func (x *UnmeetRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use UnmeetRequest.ProtoReflect.Descriptor instead.
 func (*UnmeetRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *UnmeetRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
 }
 
 type UnmeetResponse struct {
@@ -952,8 +968,7 @@ func (x *WillingRequest) GetOtherId() string {
 type WillingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"`
-	Knows         bool                   `protobuf:"varint,3,opt,name=knows,proto3" json:"knows,omitempty"` // They have learned of it, and not forgotten it.
+	Knows         bool                   `protobuf:"varint,2,opt,name=knows,proto3" json:"knows,omitempty"` // They have learned of it, and not forgotten it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -995,13 +1010,6 @@ func (x *WillingResponse) GetYes() bool {
 	return false
 }
 
-func (x *WillingResponse) GetFriends() bool {
-	if x != nil {
-		return x.Friends
-	}
-	return false
-}
-
 func (x *WillingResponse) GetKnows() bool {
 	if x != nil {
 		return x.Knows
@@ -1010,11 +1018,11 @@ func (x *WillingResponse) GetKnows() bool {
 }
 
 type LeadToMeetingRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Part           uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LeadToMeetingRequest) Reset() {
@@ -1047,9 +1055,9 @@ func (*LeadToMeetingRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *LeadToMeetingRequest) GetConversationId() uint64 {
+func (x *LeadToMeetingRequest) GetUser() uint64 {
 	if x != nil {
-		return x.ConversationId
+		return x.User
 	}
 	return 0
 }
@@ -1186,11 +1194,10 @@ func (*LearnEncounterResponse) Descriptor() ([]byte, []int) {
 }
 
 type UnlearnEncounterRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	User           uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // It has no meetings any more; 0: it has.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UnlearnEncounterRequest) Reset() {
@@ -1226,13 +1233,6 @@ func (*UnlearnEncounterRequest) Descriptor() ([]byte, []int) {
 func (x *UnlearnEncounterRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
-	}
-	return 0
-}
-
-func (x *UnlearnEncounterRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
 	}
 	return 0
 }
@@ -1552,15 +1552,13 @@ func (x *WaitingWord) GetUserId() string {
 	return ""
 }
 
-// A Meeting says that the two people of a conversation have met in a part of a day. It is in no export, because
+// A Meeting says that the user and somebody have met in a part of a day. It is in no export, because
 // they may not know it.
 type Meeting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // The beginning of the part, in Unix milliseconds.
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	OtherId       string                 `protobuf:"bytes,5,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`     // If they are erased, the feature deletes the row.
-	Told          bool                   `protobuf:"varint,3,opt,name=told,proto3" json:"told,omitempty"`                         // They were told of this one, or will be.
-	RevealAt      int64                  `protobuf:"varint,4,opt,name=reveal_at,json=revealAt,proto3" json:"reveal_at,omitempty"` // When, in Unix milliseconds; 0: it has happened.
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`                             // The beginning of the part, in Unix milliseconds.
+	Told          bool                   `protobuf:"varint,2,opt,name=told,proto3" json:"told,omitempty"`                         // They were told of this one, or will be.
+	RevealAt      int64                  `protobuf:"varint,3,opt,name=reveal_at,json=revealAt,proto3" json:"reveal_at,omitempty"` // When, in Unix milliseconds; 0: it has happened.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1602,20 +1600,6 @@ func (x *Meeting) GetAt() int64 {
 	return 0
 }
 
-func (x *Meeting) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *Meeting) GetOtherId() string {
-	if x != nil {
-		return x.OtherId
-	}
-	return ""
-}
-
 func (x *Meeting) GetTold() bool {
 	if x != nil {
 		return x.Told
@@ -1630,7 +1614,7 @@ func (x *Meeting) GetRevealAt() int64 {
 	return 0
 }
 
-// A MeetingLead names a conversation that has meetings of the user, for as long as it has them.
+// A MeetingLead names somebody with whom the user has meetings, whichever of them keeps these. The eraser follows it.
 type MeetingLead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // The end of the latest part, in Unix milliseconds, so that this row is the last one to go.
@@ -1784,35 +1768,35 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x16\n" +
-	"\x14RetractWordsResponse\"9\n" +
+	"\x14RetractWordsResponse\";\n" +
 	"\n" +
 	"MetRequest\x12\x12\n" +
-	"\x04part\x18\x01 \x01(\rR\x04part\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\r\n" +
-	"\vMetResponse\"#\n" +
+	"\x04part\x18\x01 \x01(\rR\x04part\x12\x19\n" +
+	"\bother_id\x18\x02 \x01(\tR\aotherId\"\r\n" +
+	"\vMetResponse\">\n" +
 	"\rRevealRequest\x12\x12\n" +
-	"\x04part\x18\x01 \x01(\rR\x04part\"\x10\n" +
-	"\x0eRevealResponse\"\x0f\n" +
-	"\rUnmeetRequest\"\x10\n" +
+	"\x04part\x18\x01 \x01(\rR\x04part\x12\x19\n" +
+	"\bother_id\x18\x02 \x01(\tR\aotherId\"\x10\n" +
+	"\x0eRevealResponse\"#\n" +
+	"\rUnmeetRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x10\n" +
 	"\x0eUnmeetResponse\"D\n" +
 	"\x0eWillingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
-	"\bother_id\x18\x02 \x01(\tR\aotherId\"S\n" +
+	"\bother_id\x18\x02 \x01(\tR\aotherId\"9\n" +
 	"\x0fWillingResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x18\n" +
-	"\afriends\x18\x02 \x01(\bR\afriends\x12\x14\n" +
-	"\x05knows\x18\x03 \x01(\bR\x05knows\"S\n" +
-	"\x14LeadToMeetingRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x14\n" +
+	"\x05knows\x18\x02 \x01(\bR\x05knows\">\n" +
+	"\x14LeadToMeetingRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\"\x17\n" +
 	"\x15LeadToMeetingResponse\"D\n" +
 	"\x15LearnEncounterRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\"\x18\n" +
-	"\x16LearnEncounterResponse\"V\n" +
+	"\x16LearnEncounterResponse\"-\n" +
 	"\x17UnlearnEncounterRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x1a\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x1a\n" +
 	"\x18UnlearnEncounterResponse\"\x13\n" +
 	"\x11NoticeWaveRequest\"\x14\n" +
 	"\x12NoticeWaveResponse\"\x17\n" +
@@ -1825,15 +1809,13 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"encounters0\x01@\x01J\x01\aR\x04partX\x01b\x15encounter_report_timer\x05until\"\xa6\x01\n" +
 	"\vWaitingWord\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:~\x9a\xb5\x18z\b\xc9\x02\x1a?to find out whether another phone has reported the same meeting0\x01@\x01J\x02\x05\n" +
-	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xfd\x01\n" +
+	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xc7\x01\n" +
 	"\aMeeting\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x19\n" +
-	"\bother_id\x18\x05 \x01(\tR\aotherId\x12\x12\n" +
-	"\x04told\x18\x03 \x01(\bR\x04told\x12\x1b\n" +
-	"\treveal_at\x18\x04 \x01(\x03R\brevealAt:}\x9a\xb5\x18y\b\xca\x02\x1aHto tell two people that they have met, unless they live or work together0\x01@\x01J\x01\aR\x04partX\x01b\x0eencounter_lifej\auser_idr\x02at\"r\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
+	"\x04told\x18\x02 \x01(\bR\x04told\x12\x1b\n" +
+	"\treveal_at\x18\x03 \x01(\x03R\brevealAt:{\x9a\xb5\x18w\b\xca\x02\x1aHto tell two people that they have met, unless they live or work together0\x01@\x01J\x02\x03\aR\x04userR\x04partX\x01b\x0eencounter_lifer\x02at\"r\n" +
 	"\vMeetingLead\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:S\x9a\xb5\x18O\b\xcb\x02\x1a-to delete their meetings when they ask for it0\x01@\x01J\x01\x04X\x01b\x0eencounter_lifer\x02at\"\xc3\x01\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:S\x9a\xb5\x18O\b\xcb\x02\x1a-to delete their meetings when they ask for it0\x01@\x01J\x01\tX\x01b\x0eencounter_lifer\x02at\"\xc3\x01\n" +
 	"\tEncounter\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
@@ -1851,10 +1833,10 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x06(\x01@\x01\x12T\n" +
 	"\aRetract\x12\x1c.kith.v1.RetractWordsRequest\x1a\x1d.kith.v1.RetractWordsResponse\"\f\x8a\xb5\x18\b\b\x06(\x010\x01@\x01\x12<\n" +
 	"\x03Met\x12\x13.kith.v1.MetRequest\x1a\x14.kith.v1.MetResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12E\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12E\n" +
 	"\x06Reveal\x12\x16.kith.v1.RevealRequest\x1a\x17.kith.v1.RevealResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12G\n" +
-	"\x06Unmeet\x12\x16.kith.v1.UnmeetRequest\x1a\x17.kith.v1.UnmeetResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12G\n" +
+	"\x06Unmeet\x12\x16.kith.v1.UnmeetRequest\x1a\x17.kith.v1.UnmeetResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
 	"\aWilling\x12\x17.kith.v1.WillingRequest\x1a\x18.kith.v1.WillingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x04Lead\x12\x1d.kith.v1.LeadToMeetingRequest\x1a\x1e.kith.v1.LeadToMeetingResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +

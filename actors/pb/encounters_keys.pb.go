@@ -50,6 +50,7 @@ func WaitingWordByHour(hour uint32) Prefix[WaitingWordKey] {
 
 // MeetingKey is the key of a row of Meeting.
 type MeetingKey struct {
+	User uint64
 	Part uint32
 }
 
@@ -58,18 +59,24 @@ func (MeetingKey) Row() *Meeting { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
 func (k MeetingKey) AppendTo(b Key) Key {
-	return b.U32(k.Part)
+	return b.U64(k.User).U32(k.Part)
 }
 
 // TakeFrom splits off a leading key.
 func (MeetingKey) TakeFrom(b Key) (k MeetingKey, rest Key) {
+	k.User, b = b.TakeU64()
 	k.Part, b = b.TakeU32()
 	return k, b
 }
 
+// MeetingByUser names the rows whose keys begin so.
+func MeetingByUser(user uint64) Prefix[MeetingKey] {
+	return Prefix[MeetingKey](Key(nil).U64(user))
+}
+
 // MeetingLeadKey is the key of a row of MeetingLead.
 type MeetingLeadKey struct {
-	Conversation uint64
+	Entity Entity
 }
 
 // Row says which rows have such keys.
@@ -77,12 +84,12 @@ func (MeetingLeadKey) Row() *MeetingLead { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
 func (k MeetingLeadKey) AppendTo(b Key) Key {
-	return b.U64(k.Conversation)
+	return b.Entity(k.Entity)
 }
 
 // TakeFrom splits off a leading key.
 func (MeetingLeadKey) TakeFrom(b Key) (k MeetingLeadKey, rest Key) {
-	k.Conversation, b = b.TakeU64()
+	k.Entity, b = b.TakeEntity()
 	return k, b
 }
 

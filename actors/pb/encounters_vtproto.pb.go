@@ -284,7 +284,7 @@ func (m *MetRequest) CloneVT() *MetRequest {
 	}
 	r := new(MetRequest)
 	r.Part = m.Part
-	r.UserId = m.UserId
+	r.OtherId = m.OtherId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -318,6 +318,7 @@ func (m *RevealRequest) CloneVT() *RevealRequest {
 	}
 	r := new(RevealRequest)
 	r.Part = m.Part
+	r.OtherId = m.OtherId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -350,6 +351,7 @@ func (m *UnmeetRequest) CloneVT() *UnmeetRequest {
 		return (*UnmeetRequest)(nil)
 	}
 	r := new(UnmeetRequest)
+	r.User = m.User
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -401,7 +403,6 @@ func (m *WillingResponse) CloneVT() *WillingResponse {
 	}
 	r := new(WillingResponse)
 	r.Yes = m.Yes
-	r.Friends = m.Friends
 	r.Knows = m.Knows
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -419,7 +420,7 @@ func (m *LeadToMeetingRequest) CloneVT() *LeadToMeetingRequest {
 		return (*LeadToMeetingRequest)(nil)
 	}
 	r := new(LeadToMeetingRequest)
-	r.ConversationId = m.ConversationId
+	r.User = m.User
 	r.Part = m.Part
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -488,7 +489,6 @@ func (m *UnlearnEncounterRequest) CloneVT() *UnlearnEncounterRequest {
 	}
 	r := new(UnlearnEncounterRequest)
 	r.User = m.User
-	r.ConversationId = m.ConversationId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -645,8 +645,6 @@ func (m *Meeting) CloneVT() *Meeting {
 	}
 	r := new(Meeting)
 	r.At = m.At
-	r.UserId = m.UserId
-	r.OtherId = m.OtherId
 	r.Told = m.Told
 	r.RevealAt = m.RevealAt
 	if len(m.unknownFields) > 0 {
@@ -1321,10 +1319,10 @@ func (m *MetRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.UserId) > 0 {
-		i -= len(m.UserId)
-		copy(dAtA[i:], m.UserId)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UserId)))
+	if len(m.OtherId) > 0 {
+		i -= len(m.OtherId)
+		copy(dAtA[i:], m.OtherId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OtherId)))
 		i--
 		dAtA[i] = 0x12
 	}
@@ -1399,6 +1397,13 @@ func (m *RevealRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.OtherId) > 0 {
+		i -= len(m.OtherId)
+		copy(dAtA[i:], m.OtherId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OtherId)))
+		i--
+		dAtA[i] = 0x12
+	}
 	if m.Part != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Part))
 		i--
@@ -1469,6 +1474,11 @@ func (m *UnmeetRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.User != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.User))
+		i--
+		dAtA[i] = 0x8
 	}
 	return len(dAtA) - i, nil
 }
@@ -1591,16 +1601,6 @@ func (m *WillingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0
 		}
 		i--
-		dAtA[i] = 0x18
-	}
-	if m.Friends {
-		i--
-		if m.Friends {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
-		i--
 		dAtA[i] = 0x10
 	}
 	if m.Yes {
@@ -1651,8 +1651,8 @@ func (m *LeadToMeetingRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i--
 		dAtA[i] = 0x10
 	}
-	if m.ConversationId != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConversationId))
+	if m.User != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.User))
 		i--
 		dAtA[i] = 0x8
 	}
@@ -1799,11 +1799,6 @@ func (m *UnlearnEncounterRequest) MarshalToSizedBufferVT(dAtA []byte) (int, erro
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
-	}
-	if m.ConversationId != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConversationId))
-		i--
-		dAtA[i] = 0x10
 	}
 	if m.User != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.User))
@@ -2128,17 +2123,10 @@ func (m *Meeting) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.OtherId) > 0 {
-		i -= len(m.OtherId)
-		copy(dAtA[i:], m.OtherId)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OtherId)))
-		i--
-		dAtA[i] = 0x2a
-	}
 	if m.RevealAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RevealAt))
 		i--
-		dAtA[i] = 0x20
+		dAtA[i] = 0x18
 	}
 	if m.Told {
 		i--
@@ -2148,14 +2136,7 @@ func (m *Meeting) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0
 		}
 		i--
-		dAtA[i] = 0x18
-	}
-	if len(m.UserId) > 0 {
-		i -= len(m.UserId)
-		copy(dAtA[i:], m.UserId)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UserId)))
-		i--
-		dAtA[i] = 0x12
+		dAtA[i] = 0x10
 	}
 	if m.At != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.At))
@@ -2490,7 +2471,7 @@ func (m *MetRequest) SizeVT() (n int) {
 	if m.Part != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Part))
 	}
-	l = len(m.UserId)
+	l = len(m.OtherId)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
@@ -2517,6 +2498,10 @@ func (m *RevealRequest) SizeVT() (n int) {
 	if m.Part != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Part))
 	}
+	l = len(m.OtherId)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2537,6 +2522,9 @@ func (m *UnmeetRequest) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
+	if m.User != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.User))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2578,9 +2566,6 @@ func (m *WillingResponse) SizeVT() (n int) {
 	if m.Yes {
 		n += 2
 	}
-	if m.Friends {
-		n += 2
-	}
 	if m.Knows {
 		n += 2
 	}
@@ -2594,8 +2579,8 @@ func (m *LeadToMeetingRequest) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
-	if m.ConversationId != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConversationId))
+	if m.User != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.User))
 	}
 	if m.Part != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Part))
@@ -2649,9 +2634,6 @@ func (m *UnlearnEncounterRequest) SizeVT() (n int) {
 	_ = l
 	if m.User != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.User))
-	}
-	if m.ConversationId != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConversationId))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2759,19 +2741,11 @@ func (m *Meeting) SizeVT() (n int) {
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
 	}
-	l = len(m.UserId)
-	if l > 0 {
-		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-	}
 	if m.Told {
 		n += 2
 	}
 	if m.RevealAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RevealAt))
-	}
-	l = len(m.OtherId)
-	if l > 0 {
-		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4088,7 +4062,7 @@ func (m *MetRequest) UnmarshalVT(dAtA []byte) error {
 			}
 		case 2:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field UserId", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field OtherId", wireType)
 			}
 			var stringLen uint64
 			for shift := uint(0); ; shift += 7 {
@@ -4116,7 +4090,7 @@ func (m *MetRequest) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.UserId = string(dAtA[iNdEx:postIndex])
+			m.OtherId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
@@ -4239,6 +4213,38 @@ func (m *RevealRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 2:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OtherId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.OtherId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4341,6 +4347,25 @@ func (m *UnmeetRequest) UnmarshalVT(dAtA []byte) error {
 			return fmt.Errorf("proto: UnmeetRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field User", wireType)
+			}
+			m.User = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.User |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4580,26 +4605,6 @@ func (m *WillingResponse) UnmarshalVT(dAtA []byte) error {
 			m.Yes = bool(v != 0)
 		case 2:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Friends", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.Friends = bool(v != 0)
-		case 3:
-			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Knows", wireType)
 			}
 			var v int
@@ -4671,9 +4676,9 @@ func (m *LeadToMeetingRequest) UnmarshalVT(dAtA []byte) error {
 		switch fieldNum {
 		case 1:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field ConversationId", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field User", wireType)
 			}
-			m.ConversationId = 0
+			m.User = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -4683,7 +4688,7 @@ func (m *LeadToMeetingRequest) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.ConversationId |= uint64(b&0x7F) << shift
+				m.User |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -4977,25 +4982,6 @@ func (m *UnlearnEncounterRequest) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.User |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-		case 2:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field ConversationId", wireType)
-			}
-			m.ConversationId = 0
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				m.ConversationId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -5562,38 +5548,6 @@ func (m *Meeting) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 		case 2:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field UserId", wireType)
-			}
-			var stringLen uint64
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + intStringLen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.UserId = string(dAtA[iNdEx:postIndex])
-			iNdEx = postIndex
-		case 3:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Told", wireType)
 			}
@@ -5613,7 +5567,7 @@ func (m *Meeting) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Told = bool(v != 0)
-		case 4:
+		case 3:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field RevealAt", wireType)
 			}
@@ -5632,38 +5586,6 @@ func (m *Meeting) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-		case 5:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field OtherId", wireType)
-			}
-			var stringLen uint64
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + intStringLen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.OtherId = string(dAtA[iNdEx:postIndex])
-			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1,7 +1,7 @@
 // Package encounters tells two people that their phones have met, if both want to know, hours later.
 //
 // A word goes from the user who reports it to its meeting point (words.go). When a second person says it there, the
-// conversation of the two decides whether and when they hear of it (pair.go). What they have heard is in their own
+// entity of one of the two decides whether and when they hear of it (pair.go). What they have heard is in their own
 // rows, and each answer asks the other person again (encounters.go). No other feature reads these tables.
 package encounters
 
@@ -25,7 +25,7 @@ var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 	entity.Command(met),
 	entity.Command(reveal),
 	entity.Command(unmeet),
-	entity.Before(forgotten),
+	entity.Before(otherErased),
 
 	entity.Query(willing),
 	entity.Command(lead),
@@ -55,17 +55,10 @@ var (
 	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", offered)
 )
 
-const (
-	// pageSize is the number of people in a page. Each one is asked.
-	pageSize = 100
-	// unwoundAtOnce is the number of pairs that one Step tells.
-	unwoundAtOnce = 200
-)
+// pageSize is the number of people in a page. Each one is asked.
+const pageSize = 100
 
-var (
-	known = entity.TableBy[pb.EncounterKey]()
-	leads = entity.TableBy[pb.MeetingLeadKey]()
-)
+var known = entity.TableBy[pb.EncounterKey]()
 
 // requireOn returns an error if the user has no encounters.
 func requireOn(v entity.Viewer) error {
@@ -100,30 +93,21 @@ func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || !wants(v, other) {
 		return &pb.WillingResponse{}, nil
 	}
-	return &pb.WillingResponse{Yes: true, Friends: user.IsFriend(v, other), Knows: encounter(v, other) != nil}, nil
-}
-
-// lead shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
-func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
-	if !user.Consented(tx, purpose) || user.Minor(tx) { // That has changed since they were asked.
-		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.UnmeetRequest{})
-		return &pb.LeadToMeetingResponse{}, nil
-	}
-	key := pb.MeetingLeadKey{Conversation: req.ConversationId}
-	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, meeting.Part(req.Part).Ends().UnixMilli())})
-	return &pb.LeadToMeetingResponse{}, nil
+	return &pb.WillingResponse{Yes: true, Knows: encounter(v, other) != nil}, nil
 }
 
 func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
-	other := user.PersonOf(tx, req.UserId)
-	if !wants(&tx.View, other) {
-		return &pb.LearnEncounterResponse{}, nil
+	if other := user.PersonOf(tx, req.UserId); wants(&tx.View, other) {
+		know(tx, other, req.Part)
 	}
+	return &pb.LearnEncounterResponse{}, nil
+}
+
+func know(tx *entity.Tx, other entity.Caller, part uint32) {
 	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
-	row.UserId, row.At = other.User, max(row.At, meeting.Part(req.Part).Begins().UnixMilli())
+	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Begins().UnixMilli())
 	keep(tx, other.Number, row)
 	tx.EmitUnsigned(&pb.EncountersChanged{})
-	return &pb.LearnEncounterResponse{}, nil
 }
 
 // keep stores an encounter, and lets two people write to each other who have both waved.
@@ -135,9 +119,7 @@ func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
 }
 
 func unlearn(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
-	if drop(tx, req.User); req.ConversationId != 0 {
-		leads.Delete(tx, pb.MeetingLeadKey{Conversation: req.ConversationId})
-	}
+	drop(tx, req.User)
 	return &pb.UnlearnEncounterResponse{}, nil
 }
 
@@ -214,7 +196,7 @@ func notice(tx *entity.Tx, _ *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, err
 	return &pb.NoticeWaveResponse{}, nil
 }
 
-// forget leaves the meeting in the conversation of the two, so that they are not told again tomorrow.
+// forget leaves their meetings, so that they are not told again tomorrow.
 func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -259,23 +241,4 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 func end(tx *entity.Tx) {
 	retractAll(tx)
 	unwindPage(tx)
-}
-
-func unwind(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
-	unwindPage(tx)
-	return &pb.UnwindMeetingsResponse{}, nil
-}
-
-// unwindPage tells the pairs, which tell both people to drop what they have learned. It keeps no position, because
-// it deletes what it has done.
-func unwindPage(tx *entity.Tx) {
-	left := unwoundAtOnce
-	for key := range leads.Scan(tx, nil) {
-		if left--; left < 0 {
-			tx.Continue(&pb.UnwindMeetingsRequest{})
-			return
-		}
-		leads.Delete(tx, key)
-		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.UnmeetRequest{})
-	}
 }

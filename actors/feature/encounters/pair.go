@@ -11,6 +11,9 @@ import (
 	"kith/geo/meeting"
 )
 
+// Of two people who have met, the one whose user id comes first keeps their meetings and decides for both. Their
+// conversation did that at first, but an entity that has sent a tell keeps a row for ever, and so showed that they had met.
+
 // These are no settings, because a tenant must not weaken the promise.
 const (
 	// week is how long two people are not told of each other again, in parts.
@@ -22,109 +25,143 @@ const (
 	leastDelay, mostDelay = time.Hour, 6 * time.Hour
 )
 
-var meetings = entity.TableBy[pb.MeetingKey]()
+// unwoundAtOnce is the number of people whose meetings one Step deletes. Each can have 120.
+const unwoundAtOnce = 5
 
+var (
+	meetings = entity.TableBy[pb.MeetingKey]()
+	leads    = entity.TableBy[pb.MeetingLeadKey]()
+)
+
+// met shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
-	key, part := pb.MeetingKey{Part: req.Part}, meeting.Part(req.Part)
-	if meetings.Has(tx, key) {
+	other, part := user.PersonOf(tx, req.OtherId), meeting.Part(req.Part)
+	key := pb.MeetingKey{User: other.Number, Part: req.Part}
+	if meetings.Has(tx, key) || !agreed(tx, other) {
 		return &pb.MetResponse{}, nil
 	}
-	me := tx.Caller().User
-	row := &pb.Meeting{At: part.Begins().UnixMilli(), UserId: min(me, req.UserId), OtherId: max(me, req.UserId)} // Not who has reported last.
-	yes, friends := agreed(tx, row)
-	if !yes {
-		return &pb.MetResponse{}, nil
-	}
-	if days, told := thatWeek(tx, req.Part); !told && (friends || days <= mostDays) {
-		row.Told, row.RevealAt = true, revealTime(tx, part).UnixMilli()
-		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), &pb.RevealRequest{Part: req.Part})
+	row := &pb.Meeting{At: part.Begins().UnixMilli()}
+	if days, told := thatWeek(tx, key); !told && (days <= mostDays || user.IsFriend(tx, other)) {
+		row.Told, row.RevealAt = true, revealTime(tx, key).UnixMilli()
+		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), &pb.RevealRequest{Part: req.Part, OtherId: other.User})
 	}
 	meetings.Put(tx, key, row)
-	tellBoth(tx, row, func(entity.Caller) entity.Message {
-		return &pb.LeadToMeetingRequest{ConversationId: tx.Self().ID, Part: req.Part}
-	})
+	keepLead(tx, other.Number, part)
+	tx.Tell(other.Ref(), &pb.LeadToMeetingRequest{User: tx.Self().ID, Part: req.Part})
 	return &pb.MetResponse{}, nil
 }
 
-// agreed reports whether both want an encounter with each other. Somebody who cannot be asked does not.
-func agreed(tx *entity.Tx, row *pb.Meeting) (yes, friends bool) {
-	said := entity.AskAll[*pb.WillingResponse](tx, []*pb.WillingRequest{{UserId: row.UserId, OtherId: row.OtherId}, {UserId: row.OtherId, OtherId: row.UserId}})
-	a, b := said[0].Reply, said[1].Reply
-	return a.GetYes() && b.GetYes(), a.GetFriends() && b.GetFriends()
+// agreed reports whether the user and somebody want an encounter with each other. Who cannot be asked does not.
+func agreed(tx *entity.Tx, other entity.Caller) bool {
+	if !wants(&tx.View, other) {
+		return false
+	}
+	said, _ := entity.Ask[*pb.WillingResponse](tx, &pb.WillingRequest{UserId: other.User, OtherId: user.Accounts.Edit(tx).UserId})
+	return said.GetYes()
 }
 
-// thatWeek returns on how many days the two have met in the week up to a part, including it, and whether they were told of a
-// meeting less than a week before or after it. Reports come in any order.
-func thatWeek(tx *entity.Tx, part uint32) (days int, told bool) {
+// thatWeek returns on how many days the two have met in the week up to a meeting, including it, and whether they were told of
+// one less than a week before or after it. Reports come in any order.
+func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	const partsPerDay = week / 7
 	ago := map[uint32]bool{0: true}
-	for key, row := range meetings.ScanRange(tx, pb.MeetingKey{Part: part - week + 1}, pb.MeetingKey{Part: part + week}) {
-		if told = told || row.Told; key.Part < part {
-			ago[(part-key.Part)/partsPerDay] = true
+	for key, row := range meetings.ScanRange(tx, pb.MeetingKey{User: of.User, Part: of.Part - week + 1}, pb.MeetingKey{User: of.User, Part: of.Part + week}) {
+		if told = told || row.Told; key.Part < of.Part {
+			ago[(of.Part-key.Part)/partsPerDay] = true
 		}
 	}
 	return len(ago), told
 }
 
 // revealTime uses the store's secret, so that nobody can compute from it when the other phone has reported.
-func revealTime(tx *entity.Tx, part meeting.Part) time.Time {
-	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, part)))
+func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
+	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part)))
 	delay := leastDelay + time.Duration(chance%uint64(mostDelay-leastDelay))
-	return tx.Now().Add(max(0, part.Ends().Sub(tx.Now())) + delay)
+	return tx.Now().Add(max(0, meeting.Part(key.Part).Ends().Sub(tx.Now())) + delay)
 }
 
 // reveal may run early. A time that is further away than any can be was set by a clock that was ahead.
 func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
-	key := pb.MeetingKey{Part: req.Part}
+	other := user.PersonOf(tx, req.OtherId)
+	key := pb.MeetingKey{User: other.Number, Part: req.Part}
 	row := meetings.Edit(tx, key)
 	switch left := time.UnixMilli(row.RevealAt).Sub(tx.Now()); {
 	case row.RevealAt == 0:
-		return &pb.RevealResponse{}, nil
 	case left > 2*meeting.PartLength+mostDelay:
 		meetings.Delete(tx, key)
-		return &pb.RevealResponse{}, nil
 	case left > 0:
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), req)
-		return &pb.RevealResponse{}, nil
+	default:
+		if row.RevealAt, row.Told = 0, agreed(tx, other); row.Told {
+			know(tx, other, req.Part)
+			tx.Tell(other.Ref(), &pb.LearnEncounterRequest{UserId: user.Accounts.Edit(tx).UserId, Part: req.Part})
+		}
+		meetings.Put(tx, key, row)
 	}
-	row.RevealAt = 0
-	if row.Told, _ = agreed(tx, row); row.Told {
-		tellBoth(tx, row, func(other entity.Caller) entity.Message {
-			return &pb.LearnEncounterRequest{UserId: other.User, Part: req.Part}
-		})
-	}
-	meetings.Put(tx, key, row)
 	return &pb.RevealResponse{}, nil
 }
 
-func unmeet(tx *entity.Tx, _ *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
-	dropMeetings(tx)
+func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
+	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.Minor(tx) { // That has changed since they were asked.
+		unmeetBoth(tx, req.User)
+	}
+	return &pb.LeadToMeetingResponse{}, nil
+}
+
+func leadTo(tx *entity.Tx, other uint64) pb.MeetingLeadKey {
+	return pb.MeetingLeadKey{Entity: pb.Entity{Tenant: uint32(tx.Self().Tenant), Kind: pb.Kind_USER, Number: other}}
+}
+
+func keepLead(tx *entity.Tx, other uint64, part meeting.Part) {
+	key := leadTo(tx, other)
+	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, part.Ends().UnixMilli())})
+}
+
+func unmeet(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
+	unmeetBoth(tx, req.User)
 	return &pb.UnmeetResponse{}, nil
 }
 
-func forgotten(tx *entity.Tx, _ *pb.ForgetPersonRequest) error {
-	dropMeetings(tx)
+// unmeetBoth also answers an Unmeet with one, which comes after a Learn that may still be on its way. The next finds no lead.
+func unmeetBoth(tx *entity.Tx, other uint64) {
+	if dropAll(tx, other) {
+		tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: other}, &pb.UnmeetRequest{User: tx.Self().ID})
+	}
+}
+
+func otherErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+	dropAll(tx, req.User)
 	return nil
 }
 
-// dropMeetings also has both people drop what they have learned. That comes after Learn, since it has the same sender.
-func dropMeetings(tx *entity.Tx) {
-	var last *pb.Meeting
-	for key, row := range meetings.Scan(tx, nil) {
-		last = row
-		meetings.Delete(tx, key)
-		tx.CancelTold(key.AppendTo(nil), &pb.RevealRequest{})
+// dropAll deletes all that the user has about meeting somebody, and reports whether there was a lead.
+func dropAll(tx *entity.Tx, other uint64) bool {
+	drop(tx, other)
+	for key, row := range meetings.Scan(tx, pb.MeetingByUser(other)) {
+		if meetings.Delete(tx, key); row.RevealAt != 0 {
+			tx.CancelTold(key.AppendTo(nil), &pb.RevealRequest{})
+		}
 	}
-	if last != nil {
-		tellBoth(tx, last, func(other entity.Caller) entity.Message {
-			return &pb.UnlearnEncounterRequest{User: other.Number, ConversationId: tx.Self().ID}
-		})
+	if !leads.Has(tx, leadTo(tx, other)) {
+		return false
 	}
+	leads.Delete(tx, leadTo(tx, other))
+	return true
 }
 
-// tellBoth tells each of the two something about the other.
-func tellBoth(tx *entity.Tx, row *pb.Meeting, about func(other entity.Caller) entity.Message) {
-	one, other := user.PersonOf(tx, row.UserId), user.PersonOf(tx, row.OtherId)
-	tx.Tell(one.Ref(), about(other))
-	tx.Tell(other.Ref(), about(one))
+func unwind(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
+	unwindPage(tx)
+	return &pb.UnwindMeetingsResponse{}, nil
+}
+
+// unwindPage keeps no position, because it deletes what it has done.
+func unwindPage(tx *entity.Tx) {
+	left := unwoundAtOnce
+	for key := range leads.Scan(tx, nil) {
+		if left--; left < 0 {
+			tx.Continue(&pb.UnwindMeetingsRequest{})
+			return
+		}
+		unmeetBoth(tx, key.Entity.Number)
+	}
 }

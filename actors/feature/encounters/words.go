@@ -99,7 +99,7 @@ func compare(tx *entity.Tx, req *pb.CompareWordsRequest) (*pb.CompareWordsRespon
 			waiting.Put(tx, key, &pb.WaitingWord{UserId: me})
 		case first.UserId != me:
 			waiting.Delete(tx, key)
-			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(me, first.UserId)), &pb.MetRequest{Part: req.Part, UserId: first.UserId})
+			tx.Tell(entity.User(tx.Self().Tenant, min(me, first.UserId)), &pb.MetRequest{Part: req.Part, OtherId: max(me, first.UserId)})
 		}
 	}
 	return &pb.CompareWordsResponse{}, nil
