@@ -2,6 +2,7 @@ package entity
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"runtime/debug"
@@ -511,14 +512,17 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)
-	p.Epoch = epochOf(incarnation, origin.GetStamp())
+	p.Epoch = v.reg.epochOf(incarnation, origin.GetStamp())
 	return p
 }
 
 var origins = OneRow[pb.Origin]()
 
-func epochOf(incarnation, origin uint64) string {
-	return strconv.FormatUint(incarnation, 36) + "." + strconv.FormatUint(origin, 36)
+// epochOf hashes, because a client must not learn a stamp: it counts the commits of everybody.
+func (r *Registry) epochOf(incarnation, origin uint64) string {
+	var room [len(Secret{}) + 16]byte
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(room[:0], r.secret[:]...), incarnation), origin))
+	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:]), 36)
 }
 
 // recovered returns a page with the error of a panic. Fault has the details, which the host

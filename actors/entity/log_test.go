@@ -291,14 +291,20 @@ func TestAPositionIsTheViewersAndItsEpochIsTheLogsBirth(t *testing.T) {
 	w := newWorld(t)
 	w.stamp = 40
 	w.must(Say("a"))
-	w.must(Say("b"), Say("c"))
 	at := func(viewer entity.Caller, incarnation uint64) entity.Position {
 		return w.reg.Position(w.store.Rows(), one, viewer, &w.policy, incarnation)
 	}
-	if p := at(ann, 7); p.Head != 3 || p.Epoch != "7.15" || p.Ended || p.Err != nil { // 41 is 15 to the base 36.
+	born := at(ann, 7).Epoch
+	w.must(Say("b"), Say("c"))
+	later := newWorld(t)
+	later.stamp = 41
+	if later.must(Say("a")); later.reg.Position(later.store.Rows(), one, ann, &later.policy, 7).Epoch == born {
+		t.Errorf("a log that began with another commit has the same epoch %s", born)
+	}
+	if p := at(ann, 7); p.Head != 3 || p.Epoch != born || p.Ended || p.Err != nil {
 		t.Errorf("position = %+v", p)
 	}
-	if p := at(ann, 8); p.Epoch != "8.15" {
+	if p := at(ann, 8); p.Epoch == born {
 		t.Errorf("epoch after a restore = %s", p.Epoch)
 	}
 	for _, c := range []struct {

@@ -112,6 +112,7 @@ func TestViewsAreCountedInALongLog(t *testing.T) {
 		writes = append(writes, entity.Write{Key: rowKey(ref, logTable, entity.Key{}.U64(seq)), Val: val})
 	}
 	old.Rows().Commit(writes)
+	old.requests = young.requests
 	old.watch(posts, 200)
 }
 

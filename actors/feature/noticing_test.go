@@ -302,7 +302,7 @@ func (s *street) about(m *entity.Method, conversation uint64) proto.Message {
 	return req.Interface()
 }
 
-// plain formats a message without the numbers of commits, which everybody changes.
+// plain formats a message without sync tokens, which are never the same.
 func plain(m proto.Message) string {
 	m = proto.Clone(m)
 	strip(m.ProtoReflect())
@@ -312,7 +312,7 @@ func plain(m proto.Message) string {
 func strip(m protoreflect.Message) {
 	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
-		case fd.Name() == "token" || fd.Name() == "stamp":
+		case fd.Name() == "token":
 			m.Clear(fd)
 		case fd.Message() != nil && fd.IsList():
 			for i := range v.List().Len() {

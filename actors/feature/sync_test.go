@@ -261,6 +261,49 @@ func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 	}
 }
 
+// On a quiet server the number of commits after a request would tell whether its receiver has blocked the caller.
+func TestNoClientCanCountCommits(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	s.openDirect(alice, caller(1, "bob"))
+	sync := func(who entity.Caller, token string) *pb.SyncResponse {
+		return do[*pb.SyncResponse](s, who, "Dialogs.Sync", &pb.SyncRequest{Token: token})
+	}
+	first := sync(alice, "").Token
+	second := sync(alice, first)
+	if second.Reset_ || alike(first, second.Token) {
+		t.Errorf("without a commit between them the tokens are %s and %s, with reset %v", first, second.Token, second.Reset_)
+	}
+	if !sync(caller(1, "bob"), first).Reset_ {
+		t.Error("her token works for him")
+	}
+	policy, _ := entity.Profile("dev")
+	epoch := func() string {
+		return s.reg.Position(s.Rows(), entity.Conversation(1, s.openGroup(alice)), alice, &policy, 1<<60).Epoch
+	}
+	if a, b := epoch(), epoch(); alike(a, b) {
+		t.Errorf("two groups, one made after the other, have the epochs %s and %s", a, b)
+	}
+	s.Look(alice, func(v *entity.View) {
+		v.Export(alice.Ref(), nil, func(row entity.ExportedRow) {
+			if strings.Contains(fmt.Sprint(row.Row), "stamp") {
+				t.Errorf("her copy has %v", row.Row)
+			}
+		})
+	})
+}
+
+// alike reports whether a third of the characters of two texts are the same.
+func alike(a, b string) bool {
+	same := 0
+	for i := range min(len(a), len(b)) {
+		if a[i] == b[i] {
+			same++
+		}
+	}
+	return 3*same >= len(a)
+}
+
 // A device that does not know it would wait for events that only subscribers get.
 func TestASyncSaysThatAConversationHasBecomeLarge(t *testing.T) {
 	for _, create := range []func(*server, entity.Caller) uint64{

@@ -29,7 +29,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		return nil, err
 	}
 	resp := &pb.SyncResponse{}
-	t, err := parseToken(req.Token)
+	t, err := openToken(v, req.Token)
 	switch {
 	case err != nil:
 		return nil, err
@@ -48,7 +48,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if s.page(resp, limit); !resp.More {
 		s.token = token{incarnation: t.incarnation, since: t.until}
 	}
-	resp.Token = s.token.String()
+	resp.Token = s.seal(v)
 	if req.People {
 		var dialogs []*pb.DialogItem
 		for _, d := range resp.Dialogs {
@@ -126,31 +126,4 @@ func (s *syncing) changed(id uint64) bool {
 	}
 	seen, err := entity.Ask[*pb.GlanceResponse](s.View, &pb.GlanceRequest{ConversationId: id, Since: s.since, Until: s.until})
 	return seen.GetChanged() || damaged(err)
-}
-
-// A token describes what a device has received: all changes in the commits up to since.
-// Between two pages of a sync, until is the last commit that the sync includes, and after is
-// the last dialog that was read.
-type token struct {
-	incarnation         uint64 // identifies the data to which the stamps belong
-	since, until, after uint64
-}
-
-// String returns an empty string if the user has no data yet.
-func (t token) String() string {
-	if t.since == 0 && t.until == 0 {
-		return ""
-	}
-	return joinNumbers(t.incarnation, t.since, t.until, t.after)
-}
-
-func parseToken(s string) (token, error) {
-	if s == "" {
-		return token{}, nil
-	}
-	n, ok := splitNumbers(s, 4)
-	if !ok {
-		return token{}, entity.Errorf(entity.Invalid, "the token is invalid; use the token of the last response, or none to begin again")
-	}
-	return token{n[0], n[1], n[2], n[3]}, nil
 }
