@@ -61,7 +61,7 @@ func (d datum) inWords(translate func(string) string) string {
 	for _, heading := range []string{forDays, afterUse} {
 		days := 0
 		if fmt.Sscanf(d.life, heading, &days); d.life == fmt.Sprintf(heading, days) {
-			return fmt.Sprintf(translate(heading), days)
+			return strings.Replace(fmt.Sprintf(translate(heading), days), " 1 days", " 1 day", 1)
 		}
 	}
 	return translate(d.life)

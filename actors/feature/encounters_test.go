@@ -253,8 +253,10 @@ func nothingIsLeftOf(t *testing.T, ann string) {
 		}
 		ends(s)
 		left := s.rowsOfEncounters()
-		if name != "time is over" { // The others keep what they have reported.
-			left["ReportedWords"] -= 2
+		// The others keep what they have reported, and she how much it was, in two parts.
+		left["ReportedWords"] -= map[string]int{"withdrawn": 4, "a minor": 4, "erased": 2}[name]
+		if n := s.rowsWith("0000000000"); n != map[bool]int{false: 2}[name == "time is over"] {
+			t.Errorf("%s: %d rows have words, want only those of the others", name, n)
 		}
 		if n := s.rowsOfPair(ann, "bob") + s.rowsOfPair(ann, "cat"); n > 0 {
 			t.Errorf("%s: %d rows show that she has met somebody", name, n)
@@ -277,8 +279,8 @@ func TestToWithdrawDeletesTheMeetingsWithManyPeople(t *testing.T) {
 	s.passes(toldBy)
 	met := len(s.hasMet("mia"))
 	do[*pb.WithdrawConsentResponse](s, caller(1, "mia"), "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"})
-	if left := s.rowsOfEncounters(); met != 20 || len(left) != 1 || left["ReportedWords"] != 20 {
-		t.Errorf("she has met %d, and the tables have %v; want 20, and only what the others have reported", met, left)
+	if left := s.rowsOfEncounters(); met != 20 || len(left) != 1 || left["ReportedWords"] != 21 {
+		t.Errorf("she has met %d, and the tables have %v; want 20, and only what was reported", met, left)
 	}
 }
 
@@ -312,6 +314,20 @@ func TestAReportOfTenThousandWordsChangesNothing(t *testing.T) {
 	}
 	if _, refused := s.try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge || len(s.rowsOfEncounters()) > 0 {
 		t.Errorf("the refusal is %v, and the tables have %v", refused, s.rowsOfEncounters())
+	}
+}
+
+func TestAWithdrawalDoesNotResetTheLimitOfWords(t *testing.T) {
+	s := newServer(t)
+	s.wantsEncounters(ann)
+	for range meeting.MaxWords {
+		s.phonesSay(ann)
+	}
+	do[*pb.WithdrawConsentResponse](s, caller(1, ann), "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"})
+	s.wantsEncounters(ann)
+	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now())), Words: [][]byte{[]byte("a word too many.")}}
+	if _, refused := s.try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge {
+		t.Errorf("the refusal is %v, want too_large", refused)
 	}
 }
 

@@ -1459,6 +1459,7 @@ type ReportedWords struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // The end of the part, in Unix milliseconds.
 	Words         [][]byte               `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"`
+	Retracted     uint32                 `protobuf:"varint,3,opt,name=retracted,proto3" json:"retracted,omitempty"` // So many were taken back. They still count, or a withdrawal would reset the limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1505,6 +1506,13 @@ func (x *ReportedWords) GetWords() [][]byte {
 		return x.Words
 	}
 	return nil
+}
+
+func (x *ReportedWords) GetRetracted() uint32 {
+	if x != nil {
+		return x.Retracted
+	}
+	return 0
 }
 
 // A WaitingWord waits at its meeting point for the same word from another phone.
@@ -1802,10 +1810,11 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x12NoticeWaveResponse\"\x17\n" +
 	"\x15UnwindMeetingsRequest\"\x18\n" +
 	"\x16UnwindMeetingsResponse\" \n" +
-	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x02\x18\x01\"\xcc\x01\n" +
+	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x02\x18\x01\"\xea\x01\n" +
 	"\rReportedWords\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x1a\n" +
-	"\x05words\x18\x02 \x03(\fB\x04\xb0\xb5\x18\x01R\x05words:\x88\x01\x9a\xb5\x18\x83\x01\b\xc8\x02\x1aEto count the meetings that their phone reports, and to take them back*\n" +
+	"\x05words\x18\x02 \x03(\fB\x04\xb0\xb5\x18\x01R\x05words\x12\x1c\n" +
+	"\tretracted\x18\x03 \x01(\rR\tretracted:\x88\x01\x9a\xb5\x18\x83\x01\b\xc8\x02\x1aEto count the meetings that their phone reports, and to take them back*\n" +
 	"encounters0\x01@\x01J\x01\aR\x04partX\x01b\x15encounter_report_timer\x05until\"\xa6\x01\n" +
 	"\vWaitingWord\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:~\x9a\xb5\x18z\b\xc9\x02\x1a?to find out whether another phone has reported the same meeting0\x01@\x01J\x02\x05\n" +

@@ -602,6 +602,7 @@ func (m *ReportedWords) CloneVT() *ReportedWords {
 	}
 	r := new(ReportedWords)
 	r.Until = m.Until
+	r.Retracted = m.Retracted
 	if rhs := m.Words; rhs != nil {
 		tmpContainer := make([][]byte, len(rhs))
 		for k, v := range rhs {
@@ -2036,6 +2037,11 @@ func (m *ReportedWords) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Retracted != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Retracted))
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.Words) > 0 {
 		for iNdEx := len(m.Words) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Words[iNdEx])
@@ -2713,6 +2719,9 @@ func (m *ReportedWords) SizeVT() (n int) {
 			l = len(b)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.Retracted != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Retracted))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5394,6 +5403,25 @@ func (m *ReportedWords) UnmarshalVT(dAtA []byte) error {
 			m.Words = append(m.Words, make([]byte, postIndex-iNdEx))
 			copy(m.Words[len(m.Words)-1], dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Retracted", wireType)
+			}
+			m.Retracted = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Retracted |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -45,7 +45,7 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 		if slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) }) {
 			continue
 		}
-		if row.Words = append(row.Words, word); len(row.Words) > most {
+		if row.Words = append(row.Words, word); len(row.Words)+int(row.Retracted) > most {
 			return nil, entity.Errorf(entity.TooLarge, "at most %d meetings can be reported for six hours", most)
 		}
 	}
@@ -73,14 +73,14 @@ func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([
 	}
 }
 
-// retractAll takes back all words of the user.
+// retractAll takes back all words of the user, and keeps how many they were.
 func retractAll(tx *entity.Tx) {
 	me := user.Accounts.Edit(tx).UserId
 	for key, row := range reported.Scan(tx, nil) {
 		tellPoints(tx, meeting.Part(key.Part), row.Words, func(words [][]byte) entity.Message {
 			return &pb.RetractWordsRequest{Part: key.Part, Words: words, UserId: me}
 		})
-		reported.Delete(tx, key)
+		reported.Put(tx, key, &pb.ReportedWords{Until: row.Until, Retracted: row.Retracted + uint32(len(row.Words))})
 	}
 }
 
