@@ -2,7 +2,7 @@
 // somebody is in, which has about a thousand residents on at least 0.44 km², or else is a whole district.
 //
 // A phone turns its fixes into cells of the H3 grid (stays.go), so the server never gets a point. A fixed Map
-// turns a cell into the area that others are told (map.go). It is made from a census (census.go).
+// turns a cell into the area that others are told (map.go). It is made from a census (census.go, grid.go).
 //
 // The package has no clock and no state.
 package geo

@@ -3,6 +3,7 @@ package geo
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -24,15 +25,23 @@ const (
 	mostInACell = 150_000
 	// mostInATown are more than live in any town.
 	mostInATown = 50_000_000
+
+	// Towns is in place of the side of a square if each line of a census is a whole town.
+	Towns = 0
 )
 
-// A Census says how many people live in each cell of the resolution Finest.
-type Census map[Area]float64
+// A Census says where people live: in the squares of a grid, or in towns. A town is spread over cells, which is an
+// estimate. A square is not: its people count for an area only if all of it lies inside.
+type Census struct {
+	cells   map[Area]float64 // of the resolution Finest; a square is in that of its centre
+	squares []square
+	side    float64 // of a square in metres, or Towns
+}
 
 // ReadCensus reads lines with a number of people, a latitude and a longitude, which spaces, tabs, commas or semicolons
-// separate. It skips comments, which begin with #. With towns, each line is a whole town.
-func ReadCensus(r io.Reader, towns bool) (Census, error) {
-	c, lines := Census{}, bufio.NewScanner(r)
+// separate. It skips comments, which begin with #. Each line is the centre of a square whose side has so many metres.
+func ReadCensus(r io.Reader, side float64) (*Census, error) {
+	c, lines := &Census{side: side}, bufio.NewScanner(r)
 	for n := 1; lines.Scan(); n++ {
 		line, _, _ := strings.Cut(lines.Text(), "#")
 		fields := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r,;", r) })
@@ -43,10 +52,11 @@ func ReadCensus(r io.Reader, towns bool) (Census, error) {
 		switch {
 		case !ok:
 			return nil, fmt.Errorf("line %d must have three numbers: people, a latitude from -90 to 90, and a longitude from -180 to 180", n)
-		case towns:
+		case side == Towns:
 			c.AddTown(people, at)
 		default:
-			c[At(at, Finest)] += people
+			c.add(people, at)
+			c.squares = append(c.squares, square{people, at})
 		}
 	}
 	return c, lines.Err()
@@ -66,35 +76,42 @@ func parseLine(fields []string) (people float64, at Point, ok bool) {
 	return people, at, people >= 0 && people <= mostInATown && at.Valid()
 }
 
+func (c *Census) add(people float64, at Point) {
+	if c.cells == nil {
+		c.cells = map[Area]float64{}
+	}
+	c.cells[At(at, Finest)] += people
+}
+
 // AddTown spreads the people of a town over a disc. Larger towns are denser: from 1,500 to 10,000 people on a km².
-func (c Census) AddTown(people float64, at Point) {
+func (c *Census) AddTown(people float64, at Point) {
 	const perDot, goldenAngle, kmPerDegree = 250, 2.399963, 111.195
 	density := min(10_000, max(1500, 2500*math.Pow(people/100_000, .25)))
 	radius, dots := math.Sqrt(people/density/math.Pi)/kmPerDegree, math.Ceil(people/perDot)
 	for i := 0.0; i < dots; i++ {
 		far := radius * math.Sqrt((i+.5)/dots)
 		sin, cos := math.Sincos(i * goldenAngle)
-		c[At(Point{at.Lat + far*cos, at.Lng + far*sin/math.Cos(at.Lat*math.Pi/180)}, Finest)] += people / dots
+		c.add(people/dots, Point{at.Lat + far*cos, at.Lng + far*sin/math.Cos(at.Lat*math.Pi/180)})
 	}
 }
 
+// ErrNobody says that a census is empty.
+var ErrNobody = errors.New("nobody lives there")
+
 // Plausible returns an error if the lines of a census cannot be where their people live. A map from it would call
 // cells crowded in which few have their door.
-func (c Census) Plausible() error {
-	all, lumped := 0.0, 0.0
-	for _, a := range slices.Sorted(maps.Keys(c)) {
-		if c[a] > mostInACell {
-			return fmt.Errorf("%.0f people cannot live on the %.2f km² around %s", c[a], a.SquareKm(), a.Centre())
-		}
-		if all += c[a]; c[a] >= Residents && !slices.ContainsFunc(a.Around()[1:], func(next Area) bool { return c[next] > 0 }) {
-			lumped += c[a]
+func (c *Census) Plausible() error {
+	all, most := 0.0, mostInACell*max(1, c.side*c.side/1e6)
+	for _, a := range slices.Sorted(maps.Keys(c.cells)) {
+		if all += c.cells[a]; c.cells[a] > most {
+			return fmt.Errorf("%.0f people cannot live on the %.2f km² around %s", c.cells[a], a.SquareKm(), a.Centre())
 		}
 	}
-	switch {
+	switch alone := c.alone(); {
 	case all == 0:
-		return fmt.Errorf("nobody lives there")
-	case lumped > all/2:
-		return fmt.Errorf("%.0f %% of the people live in crowded cells that have no neighbours, so the lines are for larger regions", 100*lumped/all)
+		return ErrNobody
+	case alone > all/2:
+		return fmt.Errorf("%.0f %% of the people live in squares of %.0f m that have no neighbours, so the lines are for larger regions", 100*alone/all, c.side)
 	}
 	return nil
 }
@@ -102,13 +119,8 @@ func (c Census) Plausible() error {
 func (p Point) String() string { return fmt.Sprintf("%.3f, %.3f", p.Lat, p.Lng) }
 
 // Divide returns a map in which the districts of the census are as fine as the promise allows. All others are as in base.
-func (c Census) Divide(base *Map) *Map {
-	sums := map[Area]float64{}
-	for _, a := range slices.Sorted(maps.Keys(c)) { // In order, so that the same census gives the same sums.
-		for res := Coarsest; res <= Finest && c[a] > 0; res++ {
-			sums[a.In(res)] += c[a]
-		}
-	}
+func (c *Census) Divide(base *Map) *Map {
+	sums := c.sums()
 	var parts [Finest - Coarsest]map[uint64]byte
 	counted := map[uint64]bool{}
 	for i := range parts {
@@ -121,11 +133,9 @@ func (c Census) Divide(base *Map) *Map {
 			divide(part)
 		}
 	}
-	for a := range sums {
-		if a.Res() == Coarsest {
-			counted[short(a)] = true
-			divide(a)
-		}
+	for _, a := range c.districts() {
+		counted[short(a)] = true
+		divide(a)
 	}
 	m := &Map{}
 	for i, old := range base.levels {
@@ -140,6 +150,38 @@ func (c Census) Divide(base *Map) *Map {
 		}
 	}
 	return m
+}
+
+// districts returns those in which the census has somebody, in order.
+func (c *Census) districts() []Area {
+	districts := map[Area]bool{}
+	for a, people := range c.cells {
+		if people > 0 {
+			districts[a.In(Coarsest)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(districts))
+}
+
+// sums returns how many people are sure to live in each cell of each resolution.
+func (c *Census) sums() map[Area]float64 {
+	sums := map[Area]float64{}
+	add := func(people float64, a Area) {
+		for res := Coarsest; res <= a.Res(); res++ {
+			sums[a.In(res)] += people
+		}
+	}
+	if c.side == Towns {
+		for _, a := range slices.Sorted(maps.Keys(c.cells)) { // In order, so that the same census gives the same sums.
+			add(c.cells[a], a)
+		}
+	}
+	for _, s := range c.squares {
+		if a, ok := holder(s.centre, c.reach()); ok {
+			add(s.people, a)
+		}
+	}
+	return sums
 }
 
 // ownParts returns the parts of a cell that are areas of their own. Those with too few people stay together, with as
@@ -181,29 +223,31 @@ type Survey [Finest - Coarsest + 1]struct {
 }
 
 // Survey returns an error if a map breaks the promise anywhere in the districts of the census. It shares no
-// arithmetic with Divide: it asks the map about each of their cells.
-func (c Census) Survey(m *Map) (s Survey, err error) {
+// arithmetic with Divide: it asks the map about each of their cells, and about the surroundings of each square.
+func (c *Census) Survey(m *Map) (s Survey, err error) {
 	for i := range s {
 		s[i].Resolution = Finest - i
 		s[i].SquareKm, _ = h3.HexagonAreaAvgKm2(Finest - i) // It fails only for what is no resolution.
 	}
-	districts := map[Area]bool{}
-	for a, people := range c {
-		if people > 0 {
-			districts[a.In(Coarsest)] = true
+	sure := map[Area]float64{}
+	for _, square := range c.squares {
+		if a, ok := m.shownAround(square.centre, c.reach()); ok {
+			sure[a] += square.people
 		}
 	}
-	for _, district := range slices.Sorted(maps.Keys(districts)) {
+	for _, district := range c.districts() {
 		cells, _ := h3.Cell(district).Children(Finest) // It fails only for what is no cell.
 		people, inside := map[Area]float64{}, map[Area][]Area{}
 		for _, cell := range cells {
 			a := m.Shown(Area(cell))
-			people[a], inside[a] = people[a]+c[Area(cell)], append(inside[a], Area(cell))
+			people[a], inside[a] = people[a]+c.cells[Area(cell)], append(inside[a], Area(cell))
 		}
 		for _, a := range slices.Sorted(maps.Keys(people)) {
 			switch first := inside[a][0]; {
 			case len(inside[a]) == len(cells):
-			case math.Round(people[a]) < Residents:
+			case c.side != Towns && math.Round(sure[a]) < Residents:
+				return s, fmt.Errorf("only %.0f people are sure to live in the area %s, around %s", sure[a], a, first.Centre())
+			case c.side == Towns && math.Round(people[a]) < Residents:
 				return s, fmt.Errorf("only %.0f people live in the area %s, around %s", people[a], a, first.Centre())
 			case len(inside[a]) == 1 && first.SquareKm() < leastSquareKm:
 				return s, fmt.Errorf("the area %s, around %s, has only %.2f km²", a, first.Centre(), first.SquareKm())

@@ -194,7 +194,7 @@ func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
 		for range 60 {
 			c.AddTown(math.Pow(10, 2+r.Float64()*2.5), Point{min(89.95, at.Lat+r.NormFloat64()/10), at.Lng + r.NormFloat64()/10})
 		}
-		c[At(at, Finest)] += 5000
+		c.add(5000, at)
 		m, err := ParseMap(c.Divide(World()).Bytes())
 		if err != nil {
 			t.Fatal(err)
@@ -212,8 +212,47 @@ func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
 	}
 }
 
+// grid returns a census of 40 by 40 squares, each of which has up to so many people.
+func grid(t *testing.T, r *rand.Rand, around Point, side, most float64) *Census {
+	at := inSpace(around)
+	east := vector{-at[1], at[0], 0}
+	north := vector{0, 0, 1}.plus(-at[2]/at.dot(at), at)
+	var lines strings.Builder
+	for i := range 40 * 40 {
+		p := at.plus(float64(i/40-20)*side/east.length(), east).plus(float64(i%40-20)*side/north.length(), north).point()
+		fmt.Fprintln(&lines, math.Round(most*r.Float64()), p.Lat, p.Lng)
+	}
+	c, err := ReadCensus(strings.NewReader(lines.String()), side)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestEveryMapFromAGridPassesItsSurvey(t *testing.T) {
+	pentagons, _ := h3.Pentagons(Finest)
+	r := rand.New(rand.NewPCG(5, 1))
+	for _, g := range []struct {
+		side, most float64
+		finest     int
+	}{{100, 100, 8}, {1000, 5000, 7}, {2000, 5000, 6}} {
+		areas := 0
+		for _, at := range []Point{louvre, {-16.85, 179.999}, {89.99, 0}, Area(pentagons[0]).Centre()} {
+			c := grid(t, r, at, g.side, g.most)
+			s, err := c.Survey(c.Divide(World()))
+			if areas += s[Finest-g.finest].Areas; err != nil || c.Plausible() != nil {
+				t.Errorf("squares of %.0f m around %v: %v, %v", g.side, at, err, c.Plausible())
+			}
+		}
+		if areas < 10 {
+			t.Errorf("squares of %.0f m give only %d areas of resolution %d", g.side, areas, g.finest)
+		}
+	}
+}
+
 func TestASurveyFindsAnAreaWithFewPeople(t *testing.T) {
-	few := Census{At(louvre, Finest): Residents - 1}
+	few := Census{}
+	few.add(Residents-1, louvre)
 	if _, err := few.Survey(World()); err == nil {
 		t.Error("Paris keeps the promise with 999 people")
 	}
@@ -231,8 +270,9 @@ func TestACensusThatCannotBeTrueIsRefused(t *testing.T) {
 		"NaN 48.8 2.3":                       "line 1 must",
 		"2100000,48.86,2.35":                 "2100000 people cannot live on",
 		"9000;48.86;2.35\r\n7000\t48.9\t2.5": "100 % of the people",
+		"900 48.86 2.35\n900 48.878 2.35":    "squares of 1000 m that have no neighbours",
 	} {
-		c, err := ReadCensus(strings.NewReader(text), false)
+		c, err := ReadCensus(strings.NewReader(text), 1000)
 		if err == nil {
 			err = c.Plausible()
 		}

@@ -4,6 +4,10 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -85,6 +89,56 @@ func TestNoFileSaysWhereSomebodyWasWhoHasHidden(t *testing.T) {
 		}
 		if text, order := formsOf(bobs)[0], formsOf(bobs)[2]; len(leftIn(t, s.dir, text)) == 0 || len(leftIn(t, s.dir, order)) == 0 {
 			t.Errorf("restarts: %v; after the purge the test does not find somebody who is shown", restarts)
+		}
+	}
+}
+
+// The census counts on a grid of 1 km, which is turned as those of real projections are. Where in a square its people
+// live, only the test knows.
+func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
+	at := func(x, y float64) geo.Point {
+		sin, cos := math.Sincos(.3)
+		lat := 10 + (y*cos+x*sin)/111.195
+		return geo.Point{Lat: lat, Lng: 20 + (x*cos-y*sin)/111.195/math.Cos(lat*math.Pi/180)}
+	}
+	for name, land := range map[string]struct{ people, houses int }{"evenly": {1100, 100}, "in villages": {400, 1}, "in towers": {9000, 1}} {
+		r, truth, lines := rand.New(rand.NewPCG(1, 1)), map[geo.Area]int{}, ""
+		for i := range 30 * 30 {
+			x, y := float64(i/30), float64(i%30)
+			lines += fmt.Sprintln(land.people, at(x, y).Lat, at(x, y).Lng)
+			for range land.houses {
+				truth[geo.At(at(x+r.Float64()-.5, y+r.Float64()-.5), geo.Finest)] += land.people / land.houses
+			}
+		}
+		dir := t.TempDir()
+		c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
+		must(t, os.WriteFile(c.Census, []byte(lines), 0o600))
+		must(t, c.run(io.Discard))
+		m, err := readAreas(c.Map)
+		must(t, err)
+		people, small, broken := map[geo.Area]int{}, 0, 0
+		for cell, n := range truth {
+			people[m.Shown(cell)] += n
+		}
+		for i := range 150 * 150 { // Also where nobody lives.
+			people[m.Shown(geo.At(at(float64(i/150)/5, float64(i%150)/5), geo.Finest))] += 0
+		}
+		for a, n := range people {
+			if a.Res() > geo.Coarsest {
+				if small++; n < geo.Residents {
+					broken++
+				}
+			}
+		}
+		if broken > 0 || small < 10 {
+			t.Errorf("if people live %s, %d of %d areas below a district have too few; want none of at least 10", name, broken, small)
+		}
+
+		// This map takes the people of each square to live at its centre.
+		c.Towns = true
+		must(t, c.run(io.Discard))
+		if c.Towns, c.Check = false, true; land.people > geo.Residents && c.run(io.Discard) == nil {
+			t.Errorf("if people live %s, the check passes areas that are smaller than a square", name)
 		}
 	}
 }
