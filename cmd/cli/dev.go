@@ -99,7 +99,11 @@ func (c *DevCmd) live(n *node) error {
 
 // people lets people live in the node until ctx ends. Visitors are told when they can come.
 func (c *DevCmd) people(ctx context.Context, n *node) error {
-	welcome := func() error { return (&ServeCmd{}).welcome(os.Stdout, n) }
+	serve := ServeCmd{ConfigFlags: c.ConfigFlags}
+	if !c.Keep {
+		serve.DataDir = n.config.DataDir
+	}
+	welcome := func() error { return serve.welcome(os.Stdout, n) }
 	if c.Logs != "" {
 		return errors.Join(welcome(), c.replay(ctx, n))
 	}

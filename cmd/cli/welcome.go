@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
+	"strings"
 
+	"kith/actors/entity"
 	"kith/gateway/socket"
 )
 
@@ -47,9 +50,46 @@ func (c *ServeCmd) welcome(out io.Writer, n *node) error {
 	if n.config.Mailbox != nil && n.config.hasAccounts(n.trialTenant(out)) {
 		links += "\nOr sign up at " + n.signInURL() + " with any address; its code appears here.\n"
 	}
-	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n"+
-		"More people: kith token NAME --link. Programs: kith examples. Ctrl-C stops it.\n", links+w.docs)
+	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n%sCtrl-C stops it.\n",
+		links+w.docs, c.suggestions(n.config, n.trialTenant(out)))
 	return err
+}
+
+// suggestions returns lines with commands for another terminal, which have the flags that lead them to this node.
+func (c *ServeCmd) suggestions(config Config, tenant string) string {
+	flags := ""
+	add := func(flag, prefix, value string) {
+		if value != "" {
+			flags += " " + flag + " " + shellWord(prefix+value)
+		}
+	}
+	add("--config", "", c.File)
+	add("--data-dir", "", c.DataDir)
+	for _, setting := range c.Set {
+		add("--set", "", setting)
+	}
+	add("--set", "listen.ws=", c.ListenWS)
+	add("--set", "listen.http=", c.ListenHTTP)
+	if len(config.Tenants) > 1 {
+		add("--tenant", "", tenant)
+	}
+	if config.ClockSpeed <= 1 {
+		return "More people: kith token NAME --link" + flags + "\nPrograms: kith examples" + flags + "\n"
+	}
+	// These commands go by the machine's clock. So a token needs a long life, which those of the examples do not have.
+	policy := config.Tenants[tenant].Policy
+	add("--ttl", "", durationText(entity.TokenMaxLife.Of(&policy)))
+	return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:=,@+-]+$`)
+
+// shellWord returns text in a form that a shell takes as one word.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 func (w *welcome) print(out io.Writer) error {
