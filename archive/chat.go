@@ -198,7 +198,11 @@ func (w *writer) gist(sent *pb.MessageSent) string {
 	case *pb.Content_Link:
 		return named("Link", t.Link.GetTitle(), t.Link.GetUrl())
 	case *pb.Content_Location:
-		return named("Place", t.Location.GetName(), fmt.Sprintf("%.5f, %.5f", t.Location.GetLatitude(), t.Location.GetLongitude()))
+		point := fmt.Sprintf("%.5f, %.5f", t.Location.GetLatitude(), t.Location.GetLongitude())
+		if off := t.Location.GetAccuracyM(); off > 0 {
+			point += fmt.Sprintf(" ± %d m", off)
+		}
+		return named("Place", t.Location.GetName(), point)
 	case *pb.Content_Live:
 		return named("Live location")
 	case *pb.Content_Contact:

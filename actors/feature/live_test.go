@@ -196,6 +196,55 @@ func TestAnApproachIsToldOnce(t *testing.T) {
 	}
 }
 
+func TestAnotherDistanceIsNoNewApproach(t *testing.T) {
+	s := newServer(t)
+	talk := s.openDirect(caller(1, "ann"), caller(1, "bob"))
+	ann, bob := s.setsOut(caller(1, "ann"), talk), s.setsOut(caller(1, "bob"), talk)
+	for i, step := range []struct {
+		near   uint32
+		metres float64
+		told   bool
+	}{
+		{1000, 800, true}, {1001, 800, false}, {0, 800, false}, {1000, 800, false}, {1, 800, false}, {1000, 800, false}, // Nobody moves.
+		{100, 400, false}, {100, 90, true}, // He comes as near as he has now asked for.
+		{5000, 2000, false}, {100, 2000, false}, {100, 90, true}, // They have parted.
+	} {
+		s.passes(2 * time.Minute)
+		signals := ann.north(0)
+		bob.near = step.near
+		if signals = append(signals, bob.north(step.metres)...); len(signals) > 3 || len(signals) == 3 != step.told {
+			t.Errorf("step %d has the signals %v, want an alert: %v", i, signals, step.told)
+		}
+	}
+}
+
+func TestSendersLearnOnlyWhatTheirOwnRulesLeaveOut(t *testing.T) {
+	ann, bob := caller(1, "ann"), caller(1, "bob")
+	for _, direct := range []bool{true, false} {
+		s := newServer(t)
+		talk := s.openDirect(ann, bob)
+		if !direct {
+			talk = s.openGroup(ann)
+			s.joinsAll(talk, "bob", "cat")
+		}
+		s.setsOut(ann, talk)
+		want := func(when string, who entity.Caller, unseen bool) {
+			t.Helper()
+			if got := do[*pb.LiveNowResponse](s, who, "Live.Now", &pb.LiveNowRequest{ConversationId: talk}).Live[0].Unseen; got != unseen {
+				t.Errorf("direct: %v, %s: unseen is %v for %s", direct, when, got, who.User)
+			}
+		}
+		want("by default", ann, false)
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_LIVE, Audience: pb.Audience_NOBODY})
+		want("for nobody", ann, true)
+		want("for nobody", bob, false)
+		do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
+		want("for nobody, and he has blocked her", ann, true)
+		do[*pb.ExceptPrivacyResponse](s, ann, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_LIVE, UserIds: []string{"bob"}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+		want("with an exception for him, who has blocked her", ann, false)
+	}
+}
+
 // Somebody who gets no point could find it by alerts, or by how long a Move takes that has something to store.
 func TestAlertsTellNothingToWhoIsLeftOut(t *testing.T) {
 	for _, how := range []string{"blocked", "late"} {

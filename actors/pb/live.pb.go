@@ -492,13 +492,16 @@ func (x *LiveNowResponse) GetLive() []*LiveItem {
 }
 
 type LiveItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Point         *LivePoint             `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"` // Up to a minute older than the last LiveMoved. Missing: there is none yet, or none for the caller.
-	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`      // Of the point, in Unix milliseconds, like until.
-	Until         int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
-	NearM         uint32                 `protobuf:"varint,6,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"` // Only of the caller's own.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Seq    uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	UserId string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Point  *LivePoint             `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"` // Up to a minute older than the last LiveMoved. Missing: there is none yet, or none for the caller.
+	At     int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`      // Of the point, in Unix milliseconds, like until.
+	Until  int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
+	NearM  uint32                 `protobuf:"varint,6,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"` // Only of the caller's own.
+	// Only of the caller's own: their rule SEE_LIVE and their blocks leave out everybody else for whom it is. What the
+	// others have decided does not count.
+	Unseen        bool `protobuf:"varint,7,opt,name=unseen,proto3" json:"unseen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -573,6 +576,13 @@ func (x *LiveItem) GetNearM() uint32 {
 		return x.NearM
 	}
 	return 0
+}
+
+func (x *LiveItem) GetUnseen() bool {
+	if x != nil {
+		return x.Unseen
+	}
+	return false
 }
 
 type OwnLiveRequest struct {
@@ -1163,7 +1173,8 @@ func (x *LiveMoved) GetPoint() *LivePoint {
 }
 
 // CameNear tells two people who share their live locations that they are as near as one of them has asked for. It is
-// sent once for each approach, and only if each may see the other.
+// sent once for each approach, and only if each may see the other. Another near_m begins no new approach, unless
+// they have come nearer since they were told.
 type CameNear struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of the one who has moved.
@@ -1524,7 +1535,8 @@ func (x *OwnLiveResponse_Item) GetHere() bool {
 type LiveShare_Approach struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // When it was last found near, in Unix milliseconds.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`         // When it was last found near, in Unix milliseconds.
+	Metres        uint32                 `protobuf:"varint,3,opt,name=metres,proto3" json:"metres,omitempty"` // How far away it was when both were told.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1573,6 +1585,13 @@ func (x *LiveShare_Approach) GetAt() int64 {
 	return 0
 }
 
+func (x *LiveShare_Approach) GetMetres() uint32 {
+	if x != nil {
+		return x.Metres
+	}
+	return 0
+}
+
 var File_actors_feature_live_live_proto protoreflect.FileDescriptor
 
 const file_actors_feature_live_live_proto_rawDesc = "" +
@@ -1607,14 +1626,15 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x0eLiveNowRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"8\n" +
 	"\x0fLiveNowResponse\x12%\n" +
-	"\x04live\x18\x01 \x03(\v2\x11.kith.v1.LiveItemR\x04live\"\x9c\x01\n" +
+	"\x04live\x18\x01 \x03(\v2\x11.kith.v1.LiveItemR\x04live\"\xb4\x01\n" +
 	"\bLiveItem\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12(\n" +
 	"\x05point\x18\x03 \x01(\v2\x12.kith.v1.LivePointR\x05point\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x15\n" +
-	"\x06near_m\x18\x06 \x01(\rR\x05nearM\"\x10\n" +
+	"\x06near_m\x18\x06 \x01(\rR\x05nearM\x12\x16\n" +
+	"\x06unseen\x18\a \x01(\bR\x06unseen\"\x10\n" +
 	"\x0eOwnLiveRequest\"\xd4\x01\n" +
 	"\x0fOwnLiveResponse\x121\n" +
 	"\x04live\x18\x01 \x03(\v2\x1d.kith.v1.OwnLiveResponse.ItemR\x04live\x12!\n" +
@@ -1658,7 +1678,7 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x06metres\x18\x03 \x01(\rR\x06metres:\v\x92\xb5\x18\a\b\xa1\x04\x10\x03\x18\x01\"*\n" +
 	"\tLiveEnded\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xa2\x04\x10\x03\x18\x01\"\x1d\n" +
-	"\x0eOwnLiveChanged:\v\x92\xb5\x18\a\b\xa3\x04\x10\x02\x18\x01\"\x9e\x03\n" +
+	"\x0eOwnLiveChanged:\v\x92\xb5\x18\a\b\xa3\x04\x10\x02\x18\x01\"\xb6\x03\n" +
 	"\tLiveShare\x12(\n" +
 	"\x05point\x18\x01 \x01(\v2\x12.kith.v1.LivePointR\x05point\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
@@ -1667,10 +1687,11 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x06source\x18\x05 \x01(\v2\x13.kith.v1.LiveSourceR\x06source\x12A\n" +
 	"\n" +
 	"approaches\x18\x06 \x03(\v2\x1b.kith.v1.LiveShare.ApproachB\x04\xb0\xb5\x18\x01R\n" +
-	"approaches\x1a,\n" +
+	"approaches\x1aD\n" +
 	"\bApproach\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:\x8b\x01\x9a\xb5\x18\x86\x01\b\xc0\x02\x1a^to show members who open the conversation where they were last, until their live location ends*\x17conversations/<id>/live0\x01@\x01J\x02\x01\x02X\x02\"\xce\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06metres\x18\x03 \x01(\rR\x06metres:\x8b\x01\x9a\xb5\x18\x86\x01\b\xc0\x02\x1a^to show members who open the conversation where they were last, until their live location ends*\x17conversations/<id>/live0\x01@\x01J\x02\x01\x02X\x02\"\xce\x01\n" +
 	"\fOwnLiveShare\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +

@@ -200,6 +200,7 @@ func (m *LiveItem) CloneVT() *LiveItem {
 	r.At = m.At
 	r.Until = m.Until
 	r.NearM = m.NearM
+	r.Unseen = m.Unseen
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -515,6 +516,7 @@ func (m *LiveShare_Approach) CloneVT() *LiveShare_Approach {
 	r := new(LiveShare_Approach)
 	r.Seq = m.Seq
 	r.At = m.At
+	r.Metres = m.Metres
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1007,6 +1009,16 @@ func (m *LiveItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Unseen {
+		i--
+		if m.Unseen {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.NearM != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NearM))
@@ -1806,6 +1818,11 @@ func (m *LiveShare_Approach) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Metres != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Metres))
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.At != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.At))
 		i--
@@ -2125,6 +2142,9 @@ func (m *LiveItem) SizeVT() (n int) {
 	if m.NearM != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NearM))
 	}
+	if m.Unseen {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2397,6 +2417,9 @@ func (m *LiveShare_Approach) SizeVT() (n int) {
 	}
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
+	}
+	if m.Metres != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Metres))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3471,6 +3494,26 @@ func (m *LiveItem) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Unseen", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Unseen = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5067,6 +5110,25 @@ func (m *LiveShare_Approach) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.At |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Metres", wireType)
+			}
+			m.Metres = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Metres |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -2580,6 +2580,7 @@ type Location struct {
 	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude     float64                `protobuf:"fixed64,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	AccuracyM     uint32                 `protobuf:"varint,4,opt,name=accuracy_m,json=accuracyM,proto3" json:"accuracy_m,omitempty"` // How far the point may be off; 0: not known.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2633,6 +2634,13 @@ func (x *Location) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *Location) GetAccuracyM() uint32 {
+	if x != nil {
+		return x.AccuracyM
+	}
+	return 0
 }
 
 // A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
@@ -3553,11 +3561,13 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12$\n" +
-	"\x05media\x18\x04 \x01(\v2\x0e.kith.v1.MediaR\x05media\"X\n" +
+	"\x05media\x18\x04 \x01(\v2\x0e.kith.v1.MediaR\x05media\"w\n" +
 	"\bLocation\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"(\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"accuracy_m\x18\x04 \x01(\rR\taccuracyM\"(\n" +
 	"\fLiveLocation\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"L\n" +
 	"\aContact\x12\x12\n" +

@@ -1016,6 +1016,7 @@ func (m *Location) CloneVT() *Location {
 	r.Latitude = m.Latitude
 	r.Longitude = m.Longitude
 	r.Name = m.Name
+	r.AccuracyM = m.AccuracyM
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3771,6 +3772,11 @@ func (m *Location) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.AccuracyM != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AccuracyM))
+		i--
+		dAtA[i] = 0x20
+	}
 	if len(m.Name) > 0 {
 		i -= len(m.Name)
 		copy(dAtA[i:], m.Name)
@@ -5385,6 +5391,9 @@ func (m *Location) SizeVT() (n int) {
 	l = len(m.Name)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.AccuracyM != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AccuracyM))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11127,6 +11136,25 @@ func (m *Location) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Name = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AccuracyM", wireType)
+			}
+			m.AccuracyM = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AccuracyM |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -49,9 +49,6 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	}
 	mine := share{key, old.CloneVT()}
 	mine.row.Point, mine.row.At, mine.row.NearM = point, tx.Now().UnixMilli(), req.NearM
-	if req.NearM != old.NearM {
-		mine.row.Approaches = nil
-	}
 	others := compared(tx, mine)
 	questions := []*pb.LiveViewersRequest{mine.question(tx, witnesses(tx, mine)...)}
 	for _, other := range others {
@@ -149,22 +146,25 @@ func compare(tx *entity.Tx, mine, other share, both []uint64) {
 }
 
 // approach notes in a row how far another live location is away, and reports whether an approach begins.
+// An approach outlives a change of near_m, with which one of the two could otherwise alert the other at each Move.
 func approach(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (begins bool) {
 	near := float64(row.NearM)
 	i := slices.IndexFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other })
 	switch {
-	case i < 0 && near > 0 && metres <= near:
-		row.Approaches = slices.DeleteFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return !goesOn(tx, a.Seq) })
-		row.Approaches = append(row.Approaches, &pb.LiveShare_Approach{Seq: other, At: tx.Now().UnixMilli()})
+	case near > 0 && metres <= near && (i < 0 || apart(float64(row.Approaches[i].Metres), near)):
+		row.Approaches = slices.DeleteFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other || !goesOn(tx, a.Seq) })
+		row.Approaches = append(row.Approaches, &pb.LiveShare_Approach{Seq: other, At: tx.Now().UnixMilli(), Metres: uint32(metres)})
 		return true
 	case i < 0:
-	case metres <= near+max(near/4, marginMetres):
+	case !apart(metres, max(near, float64(row.Approaches[i].Metres))):
 		row.Approaches[i].At = tx.Now().UnixMilli()
 	case !within(tx, row.Approaches[i].At, apartFor):
 		row.Approaches = slices.Delete(row.Approaches, i, i+1)
 	}
 	return false
 }
+
+func apart(metres, near float64) bool { return metres > near+max(near/4, marginMetres) }
 
 func goesOn(v entity.Viewer, seq uint64) bool {
 	for range shares.Scan(v, pb.LiveShareBySeq(seq)) {
@@ -195,9 +195,23 @@ func now(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
 			item.Point, item.At = s.row.Point, s.row.At
 		}
 		if s.Member == me.Number {
-			item.NearM = s.row.NearM
+			item.NearM, item.Unseen = s.row.NearM, s.unseen(v, me)
 		}
 		resp.Live = append(resp.Live, item)
 	}
 	return resp, nil
+}
+
+// unseen reports whether the sender's own rules leave out all the others. The other person of a direct conversation
+// counts also if they are not present: that would show that they have blocked the sender.
+func (s share) unseen(v *entity.View, sender *pb.Member) bool {
+	others := slices.DeleteFunc(witnesses(v, s), func(id string) bool { return id == sender.UserId })
+	if peer := conversation.Peer(v, sender); peer != nil {
+		others = []string{peer.UserId}
+	}
+	if len(others) == 0 {
+		return false
+	}
+	said, _ := entity.Ask[*pb.LiveViewersResponse](v, s.question(v, others...))
+	return said.GetLasts() && len(said.Users) == 0
 }

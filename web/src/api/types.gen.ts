@@ -1948,6 +1948,8 @@ export interface Location {
   latitude?: number;
   longitude?: number;
   name?: string;
+  /** How far the point may be off; 0: not known. */
+  accuracy_m?: number;
 }
 
 /**
@@ -3418,6 +3420,11 @@ export interface LiveItem {
   until?: number;
   /** Only of the caller's own. */
   near_m?: number;
+  /**
+   * Only of the caller's own: their rule SEE_LIVE and their blocks leave out everybody else for whom it is. What the
+   * others have decided does not count.
+   */
+  unseen?: boolean;
 }
 
 export type OwnLiveRequest = Record<string, never>;
@@ -3445,7 +3452,8 @@ export interface LiveMoved {
 
 /**
  * CameNear tells two people who share their live locations that they are as near as one of them has asked for. It is
- * sent once for each approach, and only if each may see the other.
+ * sent once for each approach, and only if each may see the other. Another near_m begins no new approach, unless
+ * they have come nearer since they were told.
  */
 export interface CameNear {
   /** Of the one who has moved. */
