@@ -5,7 +5,7 @@ import { useRef } from 'preact/hooks';
 import { PersonFace } from '../look/face.tsx';
 import { offset } from '../look/earth.ts';
 import { Ruler, useSize } from '../look/ground.tsx';
-import type { Share } from './shares.ts';
+import { isStale, type Share } from './shares.ts';
 
 /** The map shows at least so many m, and keeps so many px free for faces. The scale changes in steps, so that it mostly stands still. */
 const view = { least: 100, margin: 64 };
@@ -29,7 +29,7 @@ export function LiveMap({ list, label }: { list: readonly Share[]; label: string
           <g key={share.seq}><circle cx={px(at)[0]} cy={px(at)[1]} r={(share.point!.accuracy_m ?? 0) * perMetre} /><polyline points={trail.map(px).join(' ')} /></g>
         ))}</svg></svg>
         {placed.map(({ share, at }) => (
-          <span key={share.seq} class="walker" style={{ translate: `${px(at)[0]}px ${px(at)[1]}px` }}>
+          <span key={share.seq} class={isStale(share) ? 'walker past' : 'walker'} style={{ translate: `${px(at)[0]}px ${px(at)[1]}px` }}>
             {Boolean(share.point!.heading) && <i style={{ rotate: `${share.point!.heading}deg` }} />}<PersonFace id={share.user_id!} size={30} />
           </span>
         ))}

@@ -13,11 +13,11 @@ import { clock, t } from '../text/all.ts';
 import './live.css';
 import { LiveMap } from './map.tsx';
 import { own } from './own.ts';
-import { written } from './points.ts';
+import { isRough, written, zoomFor } from './points.ts';
 import { nearOf, setNear, stop, stopping } from './sending.ts';
-import { shares, useShare, type Share } from './shares.ts';
+import { isStale, shares, useShare, type Share } from './shares.ts';
 import { Alert } from './strip.tsx';
-import { left, say } from './words.ts';
+import { ago, left, say } from './words.ts';
 
 export function Located({ content: { location }, conversation, seq }: { content: Content; conversation: number; seq: number }) {
   if (!location) return <Live conversation={conversation} seq={seq} />;
@@ -28,12 +28,13 @@ export function Located({ content: { location }, conversation, seq }: { content:
 const Where = ({ point }: { point: LivePoint }) => (
   <>
     <span class="small soft"><bdi>{written(point)}</bdi></span>
-    <a class="small" target="_blank" rel="noopener noreferrer" href={`https://www.openstreetmap.org/?mlat=${point.latitude ?? 0}&mlon=${point.longitude ?? 0}&zoom=17`}>{say.openMap}</a>
+    {isRough(point) && <span class="small">{say.offBy(distance(point.accuracy_m! / 1000, 2))}</span>}
+    <a class="small" target="_blank" rel="noopener noreferrer" href={`https://www.openstreetmap.org/?mlat=${point.latitude ?? 0}&mlon=${point.longitude ?? 0}&zoom=${zoomFor(point)}`}>{say.openMap}</a>
   </>
 );
 
 const whose = (share: Share) => (share.user_id === me.value ? t.you_ : nameOf(person(share.user_id!)));
-const freshness = (share: Share) => (share.point ? say.updated(clock(share.at!)) : say.noPoint);
+const freshness = (share: Share) => (!share.point ? say.noPoint : isStale(share) ? <span class="stale">{say.lastUpdated(ago(share.at!))}</span> : say.updated(clock(share.at!)));
 
 function Live({ conversation, seq }: { conversation: number; seq: number }) {
   const share = useShare(conversation, seq);
@@ -67,7 +68,7 @@ function Everybody({ conversation }: { conversation: number }) {
     <Sheet title={t.liveLocation}>
       <div class="pad scroll everybody" tabIndex={0}>
         {placed.length > 0 && <LiveMap list={placed} label={say.mapOf(placed.map(whose).join(', '))} />}
-        <Alert />
+        <Alert inside={conversation} />
         {list.length === 0 && <p class="soft">{say.nobody}</p>}
         <ul>{list.map((share) => (
           <li key={share.seq} class="spot">

@@ -17,3 +17,11 @@ export function due(last: Said | undefined, next: Said): boolean {
 
 /** written is a point as map apps read it. Five digits are a metre. */
 export const written = ({ latitude = 0, longitude = 0 }: LivePoint) => `${latitude.toFixed(5)}, ${longitude.toFixed(5)}`;
+
+/** A point that is off by at most `metres` counts as exact, and a map shows it at `zoom`. */
+const exact = { metres: 50, zoom: 17 };
+
+export const isRough = ({ accuracy_m = 0 }: LivePoint) => accuracy_m > exact.metres;
+
+/** zoomFor is a step further out for each doubling of what a point may be off. */
+export const zoomFor = ({ accuracy_m = 0 }: LivePoint) => Math.max(0, exact.zoom - Math.floor(Math.log2(Math.max(1, accuracy_m / exact.metres))));

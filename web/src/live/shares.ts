@@ -30,7 +30,7 @@ async function ask(conversation: number, through: number) {
   const list = live.flatMap((item: LiveItem): Share[] => {
     const [seq, old, last] = [item.seq!, there.value.list.find((s) => s.seq === item.seq), heard.last.get(`${conversation}/${item.seq}`) ?? 0];
     if (last === Infinity) return [];
-    if (old?.point && (last > before || (item.point && old.at! >= item.at!))) return [{ ...old, near_m: item.near_m }];
+    if (old?.point && (last > before || (item.point && old.at! >= item.at!))) return [{ ...old, near_m: item.near_m, unseen: item.unseen }];
     return [item.point ? moved({ ...item, seq, trail: old?.trail ?? [] }, item.point, item.at) : { ...item, seq, trail: [] }];
   });
   there.value = { list, through: Math.max(there.value.through, through, ...list.map((s) => s.seq)) };
@@ -54,6 +54,7 @@ export function forget(conversation: number, seq: number) {
 
 hear((event) => {
   if (event.type === 'LiveEnded') forget(event.conversation!, event.body.seq!);
+  if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged') for (const conversation of shown.keys()) refresh(conversation); // For `unseen`.
   if (event.type !== 'LiveMoved') return;
   const [there, { seq }] = [shares(event.conversation!), event.body];
   const { list } = there.value;
@@ -67,6 +68,14 @@ const shown = new Map<number, number>();
 
 /** minute is read by whatever says a time that passes. */
 export const minute = signal(0);
+
+/** staleAfter is the age in ms from which a point says where somebody was. The server no longer compares it either. */
+const staleAfter = 3 * 60_000;
+
+export function isStale(share: Share): boolean {
+  void minute.value;
+  return serverNow() - share.at! >= staleAfter;
+}
 
 setInterval(() => {
   minute.value++;

@@ -35,9 +35,9 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
     busy.value = false;
   };
   const send = attempt(async () => {
-    const { latitude, longitude } = await locate();
+    const { latitude, longitude, accuracy_m } = await locate();
     if (!wanted.current) return;
-    void post('Messages.Send', { conversation_id, content: { location: { latitude, longitude } } }, { since: lastSeq(log(conversation_id).value) ?? 0 });
+    void post('Messages.Send', { conversation_id, content: { location: { latitude, longitude, accuracy_m } } }, { since: lastSeq(log(conversation_id).value) ?? 0 });
     closeSheet();
   });
   // It never waits in the outbox: it would begin at a time that they have not chosen.

@@ -2,7 +2,7 @@
 
 import { say as nearby } from '../nearby/words.ts';
 import { serverNow } from '../store/time.ts';
-import { also, lasting, type Language } from '../text/index.ts';
+import { also, language, lasting, type Language } from '../text/index.ts';
 import type { Failure } from './sending.ts';
 import { minute } from './shares.ts';
 import type { Words } from './text/en.ts';
@@ -25,4 +25,11 @@ export function left(until: number): string {
   void minute.value;
   const minutes = Math.max(1, Math.round((until - serverNow()) / 60_000));
   return say.left(lasting(minutes < 120 ? minutes * 60 : Math.round(minutes / 60) * 3600));
+}
+
+/** ago says how long ago something was, in the units of `left`. */
+export function ago(at: number): string {
+  const minutes = Math.floor((serverNow() - at) / 60_000);
+  const words = new Intl.RelativeTimeFormat(language.value);
+  return minutes < 120 ? words.format(-minutes, 'minute') : words.format(-Math.round(minutes / 60), 'hour');
 }

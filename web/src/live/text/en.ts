@@ -17,10 +17,14 @@ export const en = {
   ],
   agree: 'Agree and share',
 
-  sharingIn: (chat: string) => `You are sharing your live location: ${chat}`,
-  elsewhere: 'from another device',
+  sharing: 'You are sharing your live location',
+  elsewhere: 'It comes from another device.',
+  unseen: 'Nobody in that chat sees it: your privacy settings leave them out.',
+  chooseWho: 'Choose who sees it',
   left: (time: string) => `${time} left`,
   updated: (at: string) => `Updated at ${at}`,
+  lastUpdated: (ago: string) => `Last updated ${ago}`,
+  offBy: (far: string) => `May be off by ${far}`,
   noPoint: 'No position to show',
   stop: 'Stop',
   stopping: 'Stopping…',
@@ -34,6 +38,7 @@ export const en = {
   tellNear: 'Alert when somebody is near',
   tellNearSays: 'Both of you are told.',
   never: 'Off',
+  somebody: 'Somebody',
   cameNear: (name: string, far: string, at: string) => `${name} is near: ${far} away at ${at}`,
 };
 

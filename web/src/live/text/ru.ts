@@ -19,10 +19,14 @@ export const ru: Words = {
   ],
   agree: 'Согласиться и начать',
 
-  sharingIn: (chat) => `Вы транслируете геопозицию: ${chat}`,
-  elsewhere: 'с другого устройства',
+  sharing: 'Вы транслируете геопозицию',
+  elsewhere: 'Она идёт с другого устройства.',
+  unseen: 'В том чате её никто не видит из-за ваших настроек конфиденциальности.',
+  chooseWho: 'Выбрать, кому она видна',
   left: (time) => `Ещё ${time}`,
   updated: (at) => `Обновлено в ${at}`,
+  lastUpdated: (ago) => `Последнее обновление ${ago}`,
+  offBy: (far) => `Погрешность до ${far}`,
   noPoint: 'Нет данных о месте',
   stop: 'Стоп',
   stopping: 'Останавливаем…',
@@ -36,5 +40,6 @@ export const ru: Words = {
   tellNear: 'Сообщить о сближении',
   tellNearSays: 'Узнаете вы оба.',
   never: 'Выкл.',
+  somebody: 'Кто-то',
   cameNear: (name, far, at) => `${name} рядом: ${far} от вас в ${at}`,
 };

@@ -19,10 +19,14 @@ export const zh: Words = {
   ],
   agree: '同意并共享',
 
-  sharingIn: (chat) => `你正在共享实时位置：${chat}`,
-  elsewhere: '来自另一台设备',
+  sharing: '你正在共享实时位置',
+  elsewhere: '位置来自另一台设备。',
+  unseen: '该聊天中没有人能看到：你的隐私设置排除了他们。',
+  chooseWho: '选择谁可以看到',
   left: (time) => `还剩 ${time}`,
   updated: (at) => `更新于 ${at}`,
+  lastUpdated: (ago) => `上次更新：${ago}`,
+  offBy: (far) => `误差可能达 ${far}`,
   noPoint: '暂无可显示的位置',
   stop: '停止',
   stopping: '正在停止…',
@@ -36,5 +40,6 @@ export const zh: Words = {
   tellNear: '有人靠近时提醒',
   tellNearSays: '双方都会收到提醒。',
   never: '关闭',
+  somebody: '有人',
   cameNear: (name, far, at) => `${name} 就在附近：${at} 时相距 ${far}`,
 };
