@@ -47,7 +47,7 @@ function nameable(conversation: number) {
   return chat?.settings?.hidden ? undefined : chat;
 }
 
-const openRule = async () => openSheet((await import('../people/rule.tsx')).ruling('SEE_LIVE'));
+const openRule = async () => openSheet((await import('../people/privacy.tsx')).ruling('SEE_LIVE'));
 
 /** came is the last one who has come near. It is shown until the person closes it, or that live location ends. */
 const came = signal<{ conversation: number; seqs: number[]; metres: number; at: number } | undefined>(undefined);

@@ -17,6 +17,7 @@ import { useWards, Wards } from '../rights/ward.tsx';
 import { say } from './words.ts';
 
 export { Looks } from './looks.tsx';
+export { ruling };
 
 export function Privacy() {
   const wards = useWards();
