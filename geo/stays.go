@@ -114,5 +114,14 @@ func (s *Stays) newCell(f Fix, res int) Area {
 	return cell
 }
 
+// Private has the places at which somebody wants to be neither shown nor met, each by the fix with which they marked it.
+// Only their phone has it.
+type Private []Fix
+
+// Has reports whether a fix can be at one of the places. So a rough fix, or a rough place, reaches further.
+func (p Private) Has(f Fix) bool {
+	return slices.ContainsFunc(p, func(k Fix) bool { return Metres(k.Point, f.Point) <= reach(k.Accuracy, f.Accuracy) })
+}
+
 // reach returns how many metres apart two fixes of one place can be, by their accuracies.
 func reach(a, b float64) float64 { return max(samePlace, farOff*math.Hypot(a, b)) }

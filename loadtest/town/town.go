@@ -17,6 +17,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/gateway/client/phone"
 	"kith/gateway/wire"
 	"kith/geo"
 )
@@ -65,7 +66,7 @@ type Town struct {
 // A resident is a person of the town, who may be connected or not.
 type resident struct {
 	*Person
-	walker
+	phone.Phone
 
 	mu     sync.Mutex // guards what is below, because people do several things at once while the town is built
 	client *client.Client

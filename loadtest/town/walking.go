@@ -25,12 +25,6 @@ const (
 	besideMe = -60
 )
 
-// A walker is what the phone of somebody in the town remembers.
-type walker struct {
-	phone.Phone
-	stays geo.Stays
-}
-
 // onServer returns how long it takes at the normal pace until a time has passed on the server's clock.
 func (t *Town) onServer(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * t.Pace / t.Clock)
@@ -115,7 +109,8 @@ func (t *Town) spot() geo.Point {
 
 // somewhere takes a resident to a spot, and returns the cell that their phone says there.
 func (t *Town) somewhere(p *resident) string {
-	return p.stays.Say(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}).String()
+	cell, _ := p.Moves(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
+	return cell.String()
 }
 
 // stroll has a resident go elsewhere. If their time is over, they show themselves again.

@@ -1,5 +1,6 @@
 // Package phone is what an app does to meet other phones over Bluetooth: it greets them, sees them again five minutes
-// later, and keeps the word for Encounters.Report. The radio is an interface, so that phones can be simulated.
+// later, and keeps the word for Encounters.Report. It remembers where that was, and meets nobody at a private place.
+// The radio is an interface, so that phones can be simulated.
 package phone
 
 import (
@@ -9,8 +10,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
+	"kith/geo"
 	"kith/geo/meeting"
 )
 
@@ -24,6 +27,8 @@ const (
 	patience = 20 * time.Minute
 	// maxGreeted bounds the phones that one waits for, in a crowd or beside somebody who makes up addresses.
 	maxGreeted = 200
+	// areaLife is how long a phone remembers where it has met somebody: as long as a server usually lists them.
+	areaLife = 14 * 24 * time.Hour
 
 	keyBytes, helloBytes, proofBytes = 32, 32 + 4, meeting.WordBytes / 2
 )
@@ -44,7 +49,15 @@ type Sighting struct {
 // A Phone is the side of an app that meets other phones. One connection serves both: one Sees, the other Answers.
 // The zero value has met nobody. It must not be used concurrently.
 type Phone struct {
-	greeted map[string]*greeting // by radio address
+	// Private has the places at which it neither greets nor answers. That counts from its first fix there to its first one
+	// elsewhere, so an app asks for a fix when it finds another phone and its last one is old.
+	Private geo.Private
+
+	fix     geo.Fix  // the last one
+	cell    geo.Area // what it said for that; zero: nothing
+	stays   geo.Stays
+	areas   map[meeting.Part][]geo.Area // in which it has kept words
+	greeted map[string]*greeting        // by radio address
 	kept    map[meeting.Part][]meeting.Word
 	counted map[meeting.Part]int // also the words that were reported
 }
@@ -57,10 +70,21 @@ type greeting struct {
 	done        bool
 }
 
+// Moves takes a fix, and returns the cell for Nearby.Show or Nearby.Move. At a private place there is none, and
+// the app calls Nearby.Hide.
+func (p *Phone) Moves(f geo.Fix) (cell geo.Area, private bool) {
+	p.forgetAreas(f.At)
+	if p.fix, p.cell = f, 0; p.Private.Has(f) {
+		return 0, true
+	}
+	p.cell = p.stays.Say(f)
+	return p.cell, false
+}
+
 // Sees greets another phone, or asks whether it is still there. It does nothing if neither is due.
 func (p *Phone) Sees(s Sighting, other Radio) error {
 	switch g := p.known(s); {
-	case s.Signal < Weakest:
+	case s.Signal < Weakest, p.silent():
 	case g == nil && len(p.greeted) < maxGreeted:
 		key, part := newKey(), meeting.PartOf(s.At)
 		theirs, err := other.Exchange(binary.BigEndian.AppendUint32(key.PublicKey().Bytes(), uint32(part)))
@@ -86,7 +110,7 @@ var errStranger = errors.New("this is not the phone that was greeted five minute
 // Answers returns what a phone reads that has connected to this one and written something.
 func (p *Phone) Answers(s Sighting, written []byte) ([]byte, error) {
 	switch g := p.known(s); {
-	case s.Signal < Weakest:
+	case s.Signal < Weakest, p.silent(): // The other one must not learn that this place is private.
 		return nil, errors.New("the other phone is too far away")
 	case len(written) == helloBytes && len(p.greeted) < maxGreeted:
 		key, part := newKey(), meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
@@ -108,8 +132,23 @@ func (p *Phone) Words() map[meeting.Part][]meeting.Word {
 	return kept
 }
 
-// known forgets old greetings, and returns that of a phone, or nil.
+// Where returns the areas in which the phone has met somebody in a part, for the app to show beside an encounter.
+// It does not know whom it has met in which.
+func (p *Phone) Where(part meeting.Part) []geo.Area { return slices.Clone(p.areas[part]) }
+
+// silent reports whether the phone may be at a private place. Without a fix that can be any of them.
+func (p *Phone) silent() bool {
+	return len(p.Private) > 0 && (p.fix == geo.Fix{} || p.Private.Has(p.fix))
+}
+
+func (p *Phone) forgetAreas(now time.Time) {
+	oldest := meeting.PartOf(now.Add(-areaLife))
+	maps.DeleteFunc(p.areas, func(part meeting.Part, _ []geo.Area) bool { return part < oldest })
+}
+
+// known forgets what is old, and returns the greeting of a phone, or nil.
 func (p *Phone) known(s Sighting) *greeting {
+	p.forgetAreas(s.At)
 	maps.DeleteFunc(p.greeted, func(_ string, g *greeting) bool { return s.At.Sub(g.at).Abs() > patience })
 	return p.greeted[s.Address]
 }
@@ -144,6 +183,16 @@ func (p *Phone) keep(g *greeting) {
 	if g.done = true; p.counted[g.part] < meeting.MaxWords {
 		p.counted[g.part]++
 		p.kept[g.part] = append(p.kept[g.part], g.word)
+		p.rememberArea(g.part)
+	}
+}
+
+func (p *Phone) rememberArea(part meeting.Part) {
+	if p.areas == nil {
+		p.areas = map[meeting.Part][]geo.Area{}
+	}
+	if p.cell != 0 && !slices.Contains(p.areas[part], p.cell) {
+		p.areas[part] = append(p.areas[part], p.cell)
 	}
 }
 

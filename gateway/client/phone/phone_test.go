@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/geo"
 	"kith/geo/meeting"
 )
 
@@ -82,5 +83,93 @@ func TestAPhoneInACrowdKeepsLittle(t *testing.T) {
 	}
 	if greeted, words := len(me.greeted), len(me.Words()[meeting.PartOf(evening)]); greeted != maxGreeted || words != meeting.MaxWords {
 		t.Errorf("it has greeted %d and keeps %d words, want %d and %d", greeted, words, maxGreeted, meeting.MaxWords)
+	}
+}
+
+// north returns a fix so many metres north of a home.
+func north(metres, accuracy float64) geo.Fix {
+	return geo.Fix{Point: geo.Point{Lat: 48.86 + metres/111_195, Lng: 2.33}, Accuracy: accuracy, At: evening}
+}
+
+// sees lets one phone see another one, and returns what was in the air.
+func sees(a, b *Phone, at time.Time) (heard [][]byte) {
+	_ = a.Sees(Sighting{"b", -60, at}, tap{Air(b, Sighting{"a", -60, at}), &heard}) // The words show it.
+	return heard
+}
+
+func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		fixes   []geo.Fix
+		private bool
+	}{
+		{"next door", []geo.Fix{north(240, 20)}, true},
+		{"down the road", []geo.Fix{north(260, 20)}, false},
+		{"perhaps at home", []geo.Fix{north(1400, 500)}, true},
+		{"roughly elsewhere", []geo.Fix{north(1600, 500)}, false},
+		{"come home", []geo.Fix{north(2000, 20), north(0, 20)}, true},
+		{"gone out", []geo.Fix{north(0, 20), north(2000, 20)}, false},
+		{"without a fix", nil, true},
+	} {
+		for _, connects := range []bool{true, false} {
+			me, other := &Phone{Private: geo.Private{north(-9000, 20), north(0, 20)}}, &Phone{}
+			for i, f := range c.fixes {
+				if cell, private := me.Moves(f); i == len(c.fixes)-1 && (private != c.private || private != (cell == 0)) {
+					t.Errorf("%s: it says %v, private: %v", c.name, cell, private)
+				}
+			}
+			a, b, said := other, me, 1
+			if connects {
+				a, b, said = me, other, 0
+			}
+			heard := sees(a, b, evening)
+			sees(a, b, evening.Add(Stay))
+			if silent, met := len(heard) == 0 || heard[said] == nil, len(me.Words())+len(other.Words()); silent != c.private || (met == 0) != c.private {
+				t.Errorf("%s, connects: %v: silent: %v, and %d phones keep a word", c.name, connects, silent, met)
+			}
+		}
+	}
+}
+
+func TestAGreetingDoesNotCountAtAPlaceThatWasMarkedSince(t *testing.T) {
+	var me, other Phone
+	me.Moves(north(0, 20))
+	sees(&me, &other, evening)
+	me.Private = geo.Private{north(0, 20)}
+	sees(&me, &other, evening.Add(Stay))
+	_ = other.Sees(Sighting{"a", -60, evening.Add(Stay)}, Air(&me, Sighting{"b", -60, evening.Add(Stay)})) // The words show it.
+	if len(me.Words())+len(other.Words()) > 0 {
+		t.Error("they have met")
+	}
+}
+
+func TestAPhoneRemembersForTwoWeeksInWhichAreasItHasMetSomebody(t *testing.T) {
+	var me Phone
+	var want []geo.Area
+	noon := evening.Add(-5 * time.Hour)
+	for i, c := range []struct {
+		metres    float64
+		stay      time.Duration
+		something bool // new to remember
+	}{{0, Stay, true}, {10, Stay, false}, {3000, time.Minute, false}, {6000, Stay, true}} {
+		var other Phone
+		f := north(c.metres, 20)
+		f.At = noon.Add(time.Duration(i) * time.Hour)
+		if cell, _ := me.Moves(f); c.something {
+			want = append(want, cell)
+		}
+		sees(&me, &other, f.At)
+		sees(&me, &other, f.At.Add(c.stay))
+		if got := other.Where(meeting.PartOf(noon)); len(got) > 0 {
+			t.Errorf("a phone without a fix remembers %v", got)
+		}
+	}
+	me.Words()
+	for _, after := range []time.Duration{areaLife, areaLife + 6*time.Hour} {
+		me.Moves(geo.Fix{At: noon.Add(after)})
+		if got := me.Where(meeting.PartOf(noon)); !reflect.DeepEqual(got, want) {
+			t.Errorf("after %v it remembers %v, want %v", after, got, want)
+		}
+		want = nil
 	}
 }
