@@ -274,8 +274,18 @@ func (c *Core) Submit(call *entity.Call, done func(entity.Result)) {
 		done(entity.Result{Err: entity.Errorf(entity.NotFound, "there is no such tenant")})
 	case call.Method.ReadOnly():
 		c.query(call, policy, done)
-	case call.Method.Pace > 0 && !c.paces.take(call, c.Clock.Elapsed()):
+	case call.Method.Pace == 0:
+		c.command(call, done)
+	case c.paces.take(call, c.Clock.Elapsed()):
+		c.command(call, c.paces.unlessRefused(call, done))
+	default:
 		done(entity.Result{Reply: call.Method.NewReply()})
+	}
+}
+
+// command sends a call to its entity, unless there is no room for it.
+func (c *Core) command(call *entity.Call, done func(entity.Result)) {
+	switch {
 	case c.Storage.Low() && !call.Method.Frees:
 		c.refuse(done, "the disk is nearly full; reading and deleting go on")
 	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:

@@ -50,7 +50,7 @@ func (p *paces) take(c *entity.Call, now time.Duration) bool {
 	if p.heard == nil || now-p.since >= paceTurn || len(p.heard) >= maxPaces {
 		p.older, p.heard, p.since = p.heard, map[pace]time.Duration{}, now
 	}
-	k := pace{c.Method, c.To, c.Caller.Number, c.Method.Ends(c.Req)}
+	k := paceOf(c)
 	last, ok := p.heard[k]
 	if !ok {
 		last, ok = p.older[k]
@@ -66,3 +66,20 @@ func (p *paces) take(c *entity.Call, now time.Duration) bool {
 	}
 	return true
 }
+
+// unlessRefused returns a done that gives the pace back if the call is refused. Otherwise the corrected call would be
+// answered and dropped.
+func (p *paces) unlessRefused(c *entity.Call, done func(entity.Result)) func(entity.Result) {
+	k := paceOf(c)
+	return func(r entity.Result) {
+		if r.Err != nil {
+			p.mu.Lock()
+			delete(p.heard, k)
+			delete(p.older, k)
+			p.mu.Unlock()
+		}
+		done(r)
+	}
+}
+
+func paceOf(c *entity.Call) pace { return pace{c.Method, c.To, c.Caller.Number, c.Method.Ends(c.Req)} }

@@ -156,3 +156,17 @@ func TestACallThatComesTooSoonIsAnsweredAtOnceAndChangesNothing(t *testing.T) {
 		t.Errorf("said %s", got)
 	}
 }
+
+// Or the corrected call would be answered and dropped.
+func TestARefusedCallDoesNotUseUpThePace(t *testing.T) {
+	n := pacedNode(t)
+	var got entity.Result
+	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Refuse(uint32(entity.Invalid))}}), func(r entity.Result) { got = r })
+	n.settle()
+	if got.Err == nil {
+		t.Fatal("it was not refused")
+	}
+	if first, second := n.knock("ann", 1), n.knock("ann", 1); !first || second {
+		t.Errorf("the next two calls were heard: %v and %v, want only the first", first, second)
+	}
+}
