@@ -130,6 +130,57 @@ story('nearby: a move is told once, from any screen and after a reload, until th
   await until(false, () => isShown(ann));
 });
 
+story('nearby: at a private place one is hidden and cannot be shown, and only the browser knows it', async (world) => {
+  const [home, nextDoor, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
+  const ann = await visitor(world, 'Ann', home);
+  const marks = async (count) => {
+    await ann.presses('Private places');
+    await ann.presses('Never show me here');
+    await ann.finds('is private now');
+    assert.deepEqual(await ann.page.evaluate(barriers), []);
+    await ann.presses('Close');
+    await ann.finds(`${count} in this browser`);
+  };
+  await ann.context.addInitScript({ path: axe });
+  await ann.page.reload();
+  await marks(1);
+  await marks(1);
+  await ann.page.reload(); // That there is no consent yet does not delete it.
+  await ann.presses('Show me for 3 hours');
+  await ann.presses('Agree and show me');
+  await ann.finds('one of your private places');
+  assert.deepEqual(ann.asked('Nearby.Show'), []);
+
+  await ann.context.setGeolocation(work);
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('never on a map');
+  await ann.page.getByRole('link', { name: 'Chats' }).click();
+  await ann.context.setGeolocation(nextDoor);
+  await until(false, async () => { await ann.passes(15); return isShown(ann); });
+  await ann.finds('one of your private places');
+
+  await ann.page.locator('[href="#/nearby"]').click();
+  await ann.context.setGeolocation(work);
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('never on a map');
+  await marks(2);
+  await until(false, () => isShown(ann));
+  assert.deepEqual(ann.asked('Nearby.Move'), []);
+  assert.deepEqual(ann.sent.filter((s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(nextDoor))), []);
+
+  await ann.presses('Private places');
+  await ann.presses('Delete place 2');
+  await ann.presses('Close');
+  await ann.presses('Show me for 3 hours');
+  await ann.finds('never on a map');
+  assert.match(await ann.remembered(), /47\.497912/);
+  await ann.page.goto('about:blank');
+  await ann.call('Consents.Withdraw', { purpose: 'nearby' }); // While the page is closed.
+  await ann.page.goto(`${ann.link.url}/#/nearby`);
+  await ann.finds('Never be shown at home');
+  assert.equal(await ann.remembered(), undefined);
+});
+
 story('nearby: one chooses the time, takes over from another device, and is hidden when the connection is back', async (world) => {
   const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
   await stands(ann, madrid);

@@ -184,6 +184,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'nearby-time': ['#/nearby', async (page) => { await shown(page); await page.locator('.until').first().click(); }],
     'nearby-consent': ['#/nearby', consent],
     'nearby-interests': ['#/nearby', (page) => page.locator('.one:has(.i-star)').click()],
+    'nearby-private': ['#/nearby', async (page) => { await page.locator('.one:has(.i-lock)').click(); await page.locator('dialog .main').click(); await page.locator('dialog .i-bin').waitFor(); }],
     'nearby-places': ['#/nearby', async (page) => { await shown(page); await page.locator('[href$="/places"]').click(); await page.locator('a.one').first().waitFor(); }],
     'nearby-hidden': ['#/nearby', hidden],
     'nearby-places-ask': ['#/nearby', async (page) => { await hidden(page); await page.locator('[href$="/places"]').click(); }],

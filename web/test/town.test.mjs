@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { latLngToCell } from 'h3-js';
 import { axe, barriers } from './access.test.mjs';
 import { Server } from './server.mjs';
 import { story } from './story.mjs';
+import { until } from './world.mjs';
 
 /** Twelve hours pass in 72 seconds. That is the latest at which people hear of a meeting. */
 const clock = 600;
@@ -69,6 +71,18 @@ story('three people in a town find each other by area; two have met, wave and wr
   await bob.page.getByRole('dialog').getByRole('button', { name: 'Forget' }).click();
   await near(ann, 'Bob Keane').waitFor();
   await met(ann, 'Bob Keane').waitFor({ state: 'detached' });
+});
+
+story('with a fast clock the page takes its fixes as fast, so one can watch one\'s own tick', async (world) => {
+  world.server = await Server.town(clock);
+  const ann = await world.visitor('Ann', { geolocation: { latitude: 48.861, longitude: 2.336, accuracy: 20 }, permissions: ['geolocation'] });
+  await ann.page.locator('[href="#/nearby"]').click();
+  await ann.page.getByRole('button', { name: 'Shorter or longer' }).click();
+  await ann.page.getByRole('menuitem').last().click();
+  await ann.page.getByRole('button', { name: 'Agree and show me' }).click();
+  await ann.page.getByRole('button', { name: 'Hide' }).waitFor();
+  await ann.context.setGeolocation({ latitude: 48.853, longitude: 2.369, accuracy: 20 });
+  await until(latLngToCell(48.853, 2.369, 8), async () => (await ann.call('Nearby.State')).area);
 });
 
 story('what a phone has paired can be renamed and unpaired, and its history stays', async (world) => {

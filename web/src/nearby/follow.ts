@@ -4,20 +4,21 @@
 import { effect } from '@preact/signals';
 import { call } from '../api/link.ts';
 import { refusal } from '../store/outbox.ts';
+import { onDevice } from '../store/time.ts';
 import { route } from '../route.ts';
-import { complain, hide, locate, permission, recall, tell, trouble } from './locate.ts';
-import { reporting } from './own.ts';
+import { complain, hide, locate, permission, tell, trouble } from './locate.ts';
+import { recall, reporting } from './own.ts';
 
 /**
- * between is the time from one fix to the next, in ms: the server's shortest tick. Others would see
+ * between is the time from one fix to the next, in ms of the server: its shortest tick. Others would see
  * nothing of more fixes.
  */
 const between = 15 * 60_000;
 
-/** So often the page looks whether a fix is due, in ms. That is also the pause after one that has failed. */
+/** So often the page looks whether a fix is due, in ms of the server. That is also the pause after one that has failed. */
 const glance = 60_000;
 
-const due = () => reporting.peek() && Math.abs(Date.now() - (recall().at ?? 0)) >= between; // A clock can be set back.
+const due = () => reporting.peek() && Math.abs(Date.now() - (recall().at ?? 0)) >= onDevice(between); // A clock can be set back.
 
 let locating = false;
 
@@ -34,6 +35,7 @@ async function look() {
     trouble.value = undefined;
   } catch (no) {
     if (no === 'denied') withdrawn();
+    else if (no === 'private') explain(no);
     else if (no !== 'offline') complain(no);
   } finally {
     locating = false;
@@ -44,11 +46,19 @@ async function look() {
 function withdrawn() {
   if (!reporting.peek()) return;
   hide();
-  trouble.value = 'withdrawn';
-  if (route.peek().at !== 'nearby') import('./words.ts').then(({ say }) => { refusal.value = say.troubles.withdrawn; }, () => {}); // The screen still says it.
+  explain('withdrawn');
+}
+
+/** explain says why the person is hidden now, on whichever screen they are. */
+function explain(why: 'withdrawn' | 'private') {
+  trouble.value = why;
+  if (route.peek().at !== 'nearby') import('./words.ts').then(({ say }) => { refusal.value = say.troubles[why]; }, () => {}); // The screen still says it.
 }
 
 effect(() => { if (reporting.value) void look(); });
-setInterval(look, glance);
+effect(() => {
+  const timer = setInterval(look, onDevice(glance));
+  return () => clearInterval(timer);
+});
 document.addEventListener('visibilitychange', look);
 void permission().then((status) => status?.addEventListener('change', look));

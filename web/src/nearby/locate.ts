@@ -4,25 +4,16 @@
 import { signal } from '@preact/signals';
 import { open, Refused } from '../api/link.ts';
 import { places } from '../store/keep.ts';
-import { fixes, nearby } from './own.ts';
-import type { Fix, Stays } from './stays.ts';
+import { fixes, nearby, recall, written, type Memory } from './own.ts';
+import type { Fix } from './stays.ts';
 
-/** Memory is what all tabs of a person know together. */
-interface Memory {
-  stays?: Stays;
-  at?: number; // Of the last fix, in Unix milliseconds.
-  said?: string; // The cell that the server has; empty: that is not known.
-  granted?: boolean; // The browser gave the last fix without having to ask.
+function remember(more: Memory) {
+  places.put(JSON.stringify({ ...recall(), ...more }));
+  written.value++;
 }
 
-export function recall(): Memory {
-  try { return JSON.parse(places.get() ?? '{}') as Memory; } catch { return {}; } // What is damaged is forgotten.
-}
-
-const remember = (more: Memory) => places.put(JSON.stringify({ ...recall(), ...more }));
-
-/** A Failure is why there is no cell. `dropped`: it is no longer wanted, so there is nothing to say. */
-export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'dropped';
+/** A Failure is why there is no cell. `dropped`: it is no longer wanted, so there is nothing to say. `private`: the person is at a private place. */
+export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'private' | 'dropped';
 
 /** trouble is what has gone wrong last. The screen puts it into words. */
 export const trouble = signal<Failure | Refused | undefined>(undefined);
@@ -34,16 +25,42 @@ export function complain(no: unknown) {
 /** patience is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
 const patience = 20_000;
 
-/** locate returns the cell to say, unless it is no longer wanted when the fix comes. It throws a Failure. */
+/**
+ * locate returns the cell to say, unless it is no longer wanted when the fix comes. It throws a Failure.
+ * At a private place there is no cell, and whoever is shown is hidden.
+ */
 export async function locate(wanted: () => boolean): Promise<string> {
+  const { fix, granted, rule } = await take(wanted);
+  remember({ at: fix.at, granted, early: false });
+  if (rule.isPrivate(recall().private ?? [], fix)) {
+    if (nearby.peek()?.area) hide();
+    throw 'private';
+  }
+  const [cell, stays] = rule.cellFor(recall().stays ?? {}, fix);
+  remember({ stays });
+  return cell;
+}
+
+/** markPrivate makes the place private at which the person is, and hides them. It throws a Failure. */
+export async function markPrivate(agreed: boolean) {
+  const { fix, rule } = await take(() => true);
+  remember({ private: rule.withPrivate(recall().private ?? [], fix), early: !agreed });
+  if (nearby.peek()?.area) hide();
+}
+
+/** unmarkPrivate deletes the private place that was marked at a time. */
+export function unmarkPrivate(at: number) {
+  if (places.get()) remember({ private: recall().private?.filter((place) => place.at !== at) });
+}
+
+/** take returns a fix that may be remembered, with the rule for it, which is loaded meanwhile. */
+async function take(wanted: () => boolean) {
   const { turn } = fixes;
-  const [fix, { cellFor }] = await Promise.all([ask(), import('./stays.ts').catch(() => { throw 'notLoaded'; })]);
+  const [fix, rule] = await Promise.all([ask(), import('./stays.ts').catch(() => { throw 'notLoaded'; })]);
   const granted = (await permission())?.state === 'granted';
   if (turn !== fixes.turn || !wanted()) throw 'dropped';
   if (!open.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
-  const [cell, stays] = cellFor(recall().stays ?? {}, fix);
-  remember({ stays, at: fix.at, granted });
-  return cell;
+  return { fix, granted, rule };
 }
 
 /** position is for places, and is not remembered. It throws a Failure. */

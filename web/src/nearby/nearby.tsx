@@ -17,7 +17,8 @@ import { Met } from './met.tsx';
 import './nearby.css';
 import { hiding, nearby } from './own.ts';
 import { PlaceList, Places, useAround } from './places.tsx';
-import { busy, show, showAgain, showFor } from './show.tsx';
+import { Private } from './private/private.tsx';
+import { busy, show, showAgain, showFor, troubleInWords } from './show.tsx';
 import { say } from './words.ts';
 
 /** For so many minutes one can show oneself, as far as the server allows it. */
@@ -50,6 +51,7 @@ export function Nearby() {
         {state && !places && <div class="scroll">
           <Sharing state={state} shown={Boolean(area)} now={now} />
           <p class="note small wrong" role="alert">{troubleInWords()}</p>
+          <Private />
           <Interests />
           <Met />
           {area ? <List /> : <Facts />}
@@ -101,13 +103,6 @@ function timeLeft(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / minute));
   const part = (n: number, unit: string) => n > 0 && n.toLocaleString(language.value, { style: 'unit', unit });
   return [part(Math.floor(minutes / 60), 'hour'), part(minutes % 60, 'minute')].filter(Boolean).join(language.value === 'zh' ? '' : ' ');
-}
-
-function troubleInWords(): string {
-  const no = trouble.value;
-  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
-  if (!no || no === 'dropped' || (no === 'offline' && open.value) || (no === 'withdrawn' && nearby.value?.area)) return ''; // It is over.
-  return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
 }
 
 const icons: IconName[] = ['nearby', 'eye', 'lock', 'clock'];

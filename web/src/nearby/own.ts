@@ -7,6 +7,7 @@ import { places } from '../store/keep.ts';
 import { mine } from '../store/mine.ts';
 import { outbox, type Sending } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
+import type { Fix, Stays } from './stays.ts';
 
 /** purpose is the name of the consent. */
 export const purpose = 'nearby';
@@ -57,15 +58,33 @@ effect(() => { if (reporting.value) import('./follow.ts').catch(() => {}); }); /
 /** turn grows when a fix that is on its way must no longer be used. */
 export const fixes = { turn: 0 };
 
+/** Memory is what all tabs of a person know together. */
+export interface Memory {
+  stays?: Stays;
+  private?: readonly Fix[]; // Where they are never shown.
+  early?: boolean; // There are only private places, from before the consent. That it is missing does not mean that it was withdrawn.
+  at?: number; // Of the last fix, in Unix milliseconds.
+  said?: string; // The cell that the server has; empty: that is not known.
+  granted?: boolean; // The browser gave the last fix without having to ask.
+}
+
+export function recall(): Memory {
+  try { return JSON.parse(places.get() ?? '{}') as Memory; } catch { return {}; } // What is damaged is forgotten.
+}
+
+/** written grows when the memory has changed. */
+export const written = signal(0);
+
 function forgetPlaces() {
   fixes.turn++;
   places.put(undefined);
+  written.value = written.peek() + 1;
 }
 
 effect(() => { if (outbox.value.some(withdraws)) forgetPlaces(); });
 hear((event) => {
   if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose) forgetPlaces();
-  if (event.type === 'Connected' && places.get()) { // It may have been withdrawn while this page was closed.
+  if (event.type === 'Connected' && places.get() && !recall().early) { // It may have been withdrawn while this page was closed.
     call('Consents.List', {}).then(({ consents }) => { if (!consents?.some((c) => c.purpose === purpose && c.given)) forgetPlaces(); }, () => {}); // The next connection asks again.
   }
 });

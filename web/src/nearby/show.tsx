@@ -16,7 +16,8 @@ const version = 1;
 /** busy says what a press is waiting for. */
 export const busy = signal<'server' | 'fix' | undefined>(undefined);
 
-async function attempt(work: () => Promise<unknown>) {
+/** attempt does what a press asks for, unless another one still waits. */
+export async function attempt(work: () => Promise<unknown>) {
   if (busy.value || hiding.value) return; // A Hide that waits would undo it.
   trouble.value = undefined;
   if (!open.value) return complain('offline');
@@ -25,9 +26,10 @@ async function attempt(work: () => Promise<unknown>) {
   busy.value = undefined;
 }
 
+export const agreed = async () => Boolean((await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given));
+
 export const show = (minutes: number) => attempt(async () => {
-  const { consents } = await call('Consents.List', {});
-  if (consents?.some((c) => c.purpose === purpose && c.given)) await showHere(() => minutes);
+  if (await agreed()) await showHere(() => minutes);
   else openSheet(() => <Consent minutes={minutes} />);
 });
 
@@ -44,6 +46,13 @@ async function showHere(minutes: () => number, wanted = () => true) {
   busy.value = 'fix';
   const cell = await locate(wanted);
   await tell(cell, () => call('Nearby.Show', { cell, minutes: minutes() }));
+}
+
+export function troubleInWords(): string {
+  const no = trouble.value;
+  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
+  if (!no || no === 'dropped' || (no === 'offline' && open.value) || ((no === 'withdrawn' || no === 'private') && nearby.value?.area)) return ''; // It is over.
+  return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
 }
 
 function Consent({ minutes }: { minutes: number }) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import areas from '../../../geo/testdata/areas.tsv?raw';
 import vectors from '../../../geo/testdata/stays.tsv?raw';
 import { outlines } from './outlines.ts';
-import { cellFor, type Fix, type Stays } from './stays.ts';
+import { cellFor, isPrivate, type Fix, type Stays } from './stays.ts';
 
 const rows = (text: string) => text.split('\n').filter((line) => line && !line.startsWith('#')).map((line) => line.split('\t') as [string, string, string, string, string, string]);
 const [day, tick] = [86_400_000, 900_000];
@@ -59,3 +59,8 @@ test('only the latest 200 places are remembered', () => {
   expect(device.stays.known).toHaveLength(200);
   expect(device.stays.known![0]!.lat).toBe(1);
 });
+
+test.each([[240, 20, 20, true], [260, 20, 20, false], [1400, 20, 500, true], [1400, 500, 20, true], [1600, 20, 500, false]])(
+  '%d m from a private place of accuracy %d, a fix of accuracy %d is private: %s', (north, marked, accuracy, want) => {
+    expect(isPrivate([{ lat: 0, lng: 0, accuracy: marked, at: 0 }], { lat: north / 111_195, lng: 0, accuracy, at: 0 })).toBe(want);
+  });

@@ -36,6 +36,9 @@ const maxStays = 200;
 /** stayLife is how long a place is remembered without a visit, in ms. */
 const stayLife = 90 * 86_400_000;
 
+/** sameMark is the distance in metres within which a second private place would add nothing. */
+const sameMark = 50;
+
 /** insideMetres is half the width of the smallest cell of a resolution. A fix that is less exact needs a coarser one. */
 const insideMetres: Record<number, number> = { 6: 2500, 7: 950, 8: 350 };
 
@@ -54,6 +57,12 @@ export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   const said = within(here.cell, res);
   return [said, { known: here.fixes > 0 ? next.slice(-maxStays) : next, said }];
 }
+
+/** isPrivate says whether a fix can be at one of the private places. So a rough fix, or a rough place, reaches further. */
+export const isPrivate = (places: readonly Fix[], fix: Fix) => places.some((place) => metres(place, fix) <= reach(place.accuracy, fix.accuracy));
+
+/** withPrivate returns the private places with that of a fix. */
+export const withPrivate = (places: readonly Fix[], fix: Fix) => (places.some((place) => metres(place, fix) <= sameMark) ? places : [...places, fix]);
 
 /**
  * placeOf returns the place at which a fix is. A rough fix stays where the last one was, if it can. Otherwise near places

@@ -1,14 +1,19 @@
 // The server's time. This device's clock may be wrong, and that of `kith dev --clock` runs faster.
 
+import { signal } from '@preact/signals';
+
 /** A Reading is what the server's clock has said, and when that was on this device. */
 export interface Reading { server: number; device: number; speed: number }
 
 let reading: Reading = { server: 0, device: 0, speed: 1 };
 
-export const setTime = (to: Reading) => { reading = to; };
+/** speed is a signal, so that a timer which was set before the server has said it is set again. */
+const speed = signal(1);
+
+export const setTime = (to: Reading) => { reading = to; speed.value = to.speed; };
 
 /** serverNow is this device's time until the server has said its own. */
 export const serverNow = () => reading.server + (Date.now() - reading.device) * reading.speed;
 
 /** onDevice is how long it takes until a time has passed on the server, in ms, but at least a second. */
-export const onDevice = (ms: number) => Math.max(1000, ms / reading.speed);
+export const onDevice = (ms: number) => Math.max(1000, ms / speed.value);

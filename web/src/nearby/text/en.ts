@@ -130,6 +130,7 @@ export const en = {
     noService: 'This browser tells no location to this page. It needs an address that begins with https.',
     offline: 'You are offline. Try again when you have a connection.',
     noAnswer: 'The server has not answered, and nothing is sent again by itself. Check above whether you are shown.',
+    private: 'You are hidden, because you are at or near one of your private places. The server was not told where you are.',
     withdrawn: 'You are hidden now, because your browser no longer lets this page know where you are.',
   },
 };

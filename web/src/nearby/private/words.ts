@@ -1,0 +1,15 @@
+// The words of private places. They are apart from those of Nearby, which the details of a group and locations load, too.
+
+import { also, type Language } from '../../text/index.ts';
+import type { Words } from './text/en.ts';
+
+const load: Record<Language, () => Promise<Words>> = {
+  en: async () => (await import('./text/en.ts')).en,
+  ru: async () => (await import('./text/ru.ts')).ru,
+  zh: async () => (await import('./text/zh.ts')).zh,
+};
+
+/** say is read when something is drawn, like `t`. */
+export let say: Words;
+
+await also(async (next) => { say = await load[next](); });
