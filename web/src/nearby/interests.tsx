@@ -8,6 +8,7 @@ import { Switch } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { mine } from '../store/mine.ts';
 import { t } from '../text/all.ts';
+import { tagsIn } from './tags.ts';
 import { say } from './words.ts';
 
 /** consent has the version for which the words below were written. */
@@ -37,7 +38,7 @@ function Editing() {
   const { tags = [], paused, agreed } = interests.value!;
   const [removed, typed, wrong, busy] = [useSignal<readonly string[]>([]), useSignal(''), useSignal(''), useSignal(false)];
   const kept = tags.filter((one) => !removed.value.includes(one)); // So what another device adds meanwhile is not lost.
-  const all = [...new Set([...kept, ...typed.value.split(/[,，、]/).map((one) => one.replace(/^[#\s]+/, '').trim().toLowerCase()).filter(Boolean)])];
+  const all = [...new Set([...kept, ...tagsIn(typed.value)])];
   const fit = all.length <= maxTags && all.every((one) => [...one].length <= maxTagChars);
   const agrees = !agreed && all.length > 0;
   const save = async (e: Event) => {
