@@ -86,17 +86,40 @@ story('a timer that was set behind a block is shown after the unblock', async (w
   await ann.page.getByText('New messages delete themselves after 7 days').waitFor();
 });
 
+/** everythingKept runs in a page, and returns its databases as text. */
+async function everythingKept() {
+  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
+  const all = [];
+  for (const { name } of await indexedDB.databases()) {
+    const db = await done(indexedDB.open(name));
+    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
+    db.close();
+  }
+  return JSON.stringify(all);
+}
+
 story('messages delete themselves on a device without a network, too', async (world) => {
   const { ann, bob, talk } = await world.chat();
   await bob.says(talk, 'for good');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
-  await bob.says(talk, 'for a day');
-  await ann.sees('for a day');
+  await bob.call('Pins.Pin', { conversation_id: talk, seq: await bob.says(talk, 'for a day') });
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 2 * 86_400 });
+  const seq = await bob.says(talk, 'for two days');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await bob.says(talk, 'an answer', { reply: { seq } });
+  await ann.sees('an answer');
+  await ann.page.getByRole('link', { name: 'Pinned for a day' }).waitFor();
   await ann.goesOffline();
-  await ann.page.reload();
-  await ann.sees('for a day');
   await ann.page.clock.setSystemTime(Date.now() + 86_400_000);
   await until(0, () => ann.page.getByText('for a day').count());
+
+  const isKept = async () => (await ann.page.evaluate(everythingKept)).includes('for two days');
+  await ann.page.reload();
+  await ann.sees('an answer');
+  assert.ok(await isKept());
+  await ann.page.clock.setSystemTime(Date.now() + 2 * 86_400_000);
+  await until(0, () => ann.page.getByText('for two days').count());
+  await until(false, isKept);
   await ann.sees('for good');
 });
 

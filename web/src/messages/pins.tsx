@@ -4,7 +4,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { PinItem } from '../api/types.gen.ts';
 import { call, open } from '../api/link.ts';
-import type { Message } from '../store/log.ts';
+import { overdue, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
 import { Icon } from '../look/icons.tsx';
@@ -37,6 +37,15 @@ hear((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
   if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) void ask(conversation);
 });
+
+// Without a connection the server cannot be asked, and a pinned message need not be in the log.
+setInterval(() => {
+  if (open.value) return;
+  for (const there of known.values()) {
+    const left = there.value.filter((p) => !overdue(p.message as Message, Date.now()));
+    if (left.length < there.value.length) there.value = left;
+  }
+}, 1000);
 
 export const isPinned = (conversation: number, seq: number) => pins(conversation).value.some((p) => p.message?.seq === seq);
 

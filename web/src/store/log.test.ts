@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
-import { after, empty, find, firstSeq, latest, newer, older, without, type Log, type Message } from './log.ts';
+import { after, empty, expired, find, firstSeq, latest, newer, older, without, type Log, type Message } from './log.ts';
 
 const said = (seq: number, text = `${seq}`, more: object = {}) => ({ type: 'MessageSent', seq, at: seq * 1000, by: 'ann', body: { content: { text: { text } }, ...more } }) as Message;
 const page = (from: number, to: number, more = {}) => ({ events: Array.from({ length: to - from + 1 }, (_, i) => said(from + i)), ...more });
@@ -44,6 +44,11 @@ describe('what happens changes the log', () => {
 
   test('messages whose time is over are gone', () => {
     expect(seqs(after(log, { type: 'MessagesExpired', seq: 22, at: 1, body: { from: 1, through: 6 } }))).toEqual([7]);
+  });
+
+  test('by the clock a message expires also where it is only quoted, at the latest as if it were as old as its answer', () => {
+    const rows = [said(5, 'soon', { auto_delete_seconds: 1 }), said(8, 'yes', { reply_to: 2, replied: said(2, 'old', { auto_delete_seconds: 9 }).body })];
+    expect([5999, 6000, 17_000].map((now) => expired(rows, now))).toEqual([[], [5], [5, 2]]);
   });
 
   test('what has nothing to do with messages changes nothing', () => {

@@ -75,6 +75,12 @@ export const without = (log: Log, seqs: readonly number[]): Log => dropping(log,
 /** overdue says whether the time of a message that deletes itself is over. */
 export const overdue = (row: Row, now: number) => isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
 
+/** expired are the seqs of the overdue rows, and of overdue messages that are only quoted. A quote has no time, but is older than its answer. */
+export const expired = (rows: readonly Row[], now: number): number[] => rows.flatMap((row) => {
+  const quoted = isMessage(row) && row.body.replied ? [{ ...row, seq: row.body.reply_to!, body: row.body.replied }] : [];
+  return [row, ...quoted].filter((one) => overdue(one, now)).map((one) => one.seq);
+});
+
 /** after is what a log is when an event has happened. */
 export function after(log: Log, event: Event): Log {
   switch (event.type) {

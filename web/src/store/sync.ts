@@ -6,7 +6,7 @@ import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, open, watch, type Listener, type Refused } from '../api/link.ts';
 import type { Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, empty, fromPage, isMessage, latest, overdue, put, without, type Log, type Message } from './log.ts';
+import { after, empty, expired, fromPage, isMessage, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -44,9 +44,12 @@ function expire() {
   const now = Date.now();
   for (const [id, d] of dialogs.value) {
     const there = log(id);
-    const gone = there.value.rows.filter((row) => overdue(row, now)).map((row) => row.seq);
-    if (gone.length) there.value = without(there.value, gone);
-    if (d.state?.last && overdue(d.state.last as Message, now)) change(id, () => ({ ...d, state: { ...d.state, last: there.value.rows.findLast(isMessage) } }));
+    const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
+    const gone = expired([...there.value.rows, ...preview.rows], now);
+    if (!gone.length) continue;
+    there.value = without(there.value, gone);
+    change(id, () => ({ ...d, state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) } }));
+    for (const seq of new Set(gone)) tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
   }
 }
 
