@@ -36,6 +36,11 @@ func (s *server) joins(who string, id uint64) {
 	do[*pb.JoinResponse](s, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: id})
 }
 
+func (s *server) groupForMap(c entity.Caller) uint64 {
+	s.t.Helper()
+	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN, HistoryHidden: true}).ConversationId
+}
+
 func (s *server) openChannel(c entity.Caller) uint64 {
 	s.t.Helper()
 	return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
@@ -68,7 +73,7 @@ func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
 			s.deleteAccount(me)
 		},
 	} {
-		for kind, open := range map[string]func(*server, entity.Caller) uint64{"group": (*server).openGroup, "channel": (*server).openChannel} {
+		for kind, open := range map[string]func(*server, entity.Caller) uint64{"group": (*server).groupForMap, "channel": (*server).openChannel} {
 			t.Run(kind+", "+name, func(t *testing.T) {
 				s := newServer(t)
 				id := open(s, owner)
@@ -104,6 +109,8 @@ func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
 func TestAPlaceIsInTheCopyOfWhoHasPutItAndOfNobodyElse(t *testing.T) {
 	s := newStreet(t)
 	do[*pb.DeclareAgeResponse](s.server, caller(1, ann), "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1980-06-01"})
+	hidden := true
+	do[*pb.ChangeGroupResponse](s.server, caller(1, ann), "Groups.Change", &pb.ChangeGroupRequest{ConversationId: s.team, HistoryHidden: &hidden})
 	s.puts(ann, s.team, louvre, 0)
 	for who, want := range map[string]bool{ann: true, "member": false} {
 		if got := strings.Contains(fmt.Sprint(s.copyFor(caller(1, who))), "48.861"); got != want {
@@ -116,9 +123,9 @@ func TestGroupsThatNobodyHasJoinedComeLastInTheirDistrict(t *testing.T) {
 	s := newServer(t)
 	for i := range 60 {
 		spammer := fmt.Sprint("spammer", i/5)
-		s.puts(spammer, s.openGroup(caller(1, spammer)), louvre, 0)
+		s.puts(spammer, s.groupForMap(caller(1, spammer)), louvre, 0)
 	}
-	joined, invited, left := s.openGroup(caller(1, ann)), s.openChannel(caller(1, ann)), s.openChannel(caller(1, ann))
+	joined, invited, left := s.groupForMap(caller(1, ann)), s.openChannel(caller(1, ann)), s.openChannel(caller(1, ann))
 	var guests []string
 	for i := range 8 {
 		guests = append(guests, fmt.Sprint("guest", i))
@@ -151,7 +158,7 @@ func TestAPlaceIsFoundAtThePolesAndFromBothSidesOfTheDateLine(t *testing.T) {
 		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362}, // The last is in a pentagon.
 	} {
 		s := newServer(t)
-		s.puts(ann, s.openGroup(caller(1, ann)), at, 0)
+		s.puts(ann, s.groupForMap(caller(1, ann)), at, 0)
 		if got := s.around(from, 0); len(got) != 1 || math.Signbit(got[0].Longitude) {
 			t.Errorf("from %v the place at %v is %v", from, at, got)
 		}

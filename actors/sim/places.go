@@ -31,7 +31,8 @@ func (d *driver) settleDown() {
 		if d.one(3) {
 			until = d.w.core.Now().Add(time.Duration(1+d.w.rng.IntN(600)) * time.Second).UnixMilli()
 		}
-		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.talk.ref.ID, JoinRule: pb.JoinRule_OPEN})
+		hidden := !d.one(8) // Otherwise a group is refused, and loses the place that it has.
+		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.talk.ref.ID, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
 		d.plan(user, "Places.Put", &pb.PutPlaceRequest{ConversationId: d.talk.ref.ID, Latitude: spot.latitude, Longitude: spot.longitude, Until: until})
 		d.pause()
 		if d.one(4) {

@@ -113,7 +113,7 @@ func (t *Town) found(ctx context.Context, c *chat) error {
 		c.id = made.ConversationId
 	default:
 		made := &pb.CreateGroupResponse{}
-		req := &pb.CreateGroupRequest{RequestId: request, Name: c.Name, Announcement: c.About}
+		req := &pb.CreateGroupRequest{RequestId: request, Name: c.Name, Announcement: c.About, HistoryHidden: c.Place}
 		if c == t.square || c.Place {
 			req.JoinRule = pb.JoinRule_OPEN
 		}

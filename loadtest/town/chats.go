@@ -18,7 +18,7 @@ const everybody = "everybody"
 //	    with: priya chen ann          the members; the first one creates it
 //	    about: Every Sunday at 07:30.
 //	    pinned: ann                   the users who have pinned it; also muted, archived
-//	    place: yes                    anybody may join it, and it is on the map
+//	    place: yes                    anybody may join it, and it is on the map; a group hides its history
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //

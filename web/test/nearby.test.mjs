@@ -227,8 +227,10 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
   await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
   await ann.finds('Only for a chat that anybody may join');
+  await ann.says(conversation_id, 'the key is under the mat');
   await ann.call('Groups.Change', { conversation_id, join_rule: 'OPEN' });
   await ann.presses('Place on the map');
+  await ann.finds('Older messages will be hidden from new people');
   await ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).fill('the park');
   await ann.presses('Put on the map');
   await ann.finds('Enter two numbers');
@@ -248,6 +250,9 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
   await bob.presses('Join');
   await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
+  const warning = 'This group is on the map: strangers can find it and join';
+  await bob.finds(warning);
+  assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
   await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);
   await bob.finds('All adults can find this chat at');
   assert.equal(await bob.page.getByRole('button', { name: 'Place on the map' }).count(), 0);
@@ -255,6 +260,13 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await ann.presses('Place on the map');
   await ann.presses('Take off the map');
   await until(0, () => bob.page.getByText('All adults can find this chat').count());
+  await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}`);
+  await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
+  await until(0, () => bob.page.getByText(warning).count());
+  await ann.call('Places.Put', { conversation_id, latitude: 59.9, longitude: 10.7 });
+  await bob.finds(warning);
+  await ann.call('Groups.Change', { conversation_id, history_hidden: false });
+  await until(0, () => bob.page.getByText(warning).count());
   await bob.page.goto(`${bob.link.url}/#/nearby/places`);
   await until(['Fjord news: 9 km · 1 subscriber'], lines);
   assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
@@ -273,7 +285,7 @@ story('nearby: who shares interests comes first and the card says why, until mat
   await ann.showsUp();
   await lists(ann, 5, ['Cat']);
   await ann.presses('Your interests');
-  await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#Chess, Night  Walks, tea');
+  await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#tea #Chess; Night  Walks, jazz');
   await ann.presses('Agree and save');
   const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
   await until(['Cat / Within 5 km / You both like: chess, night walks'], async () => (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')));

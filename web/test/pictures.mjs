@@ -42,7 +42,7 @@ async function town(world, ann) {
     await p.call('Interests.Set', { tags: ['paddling', 'sourdough', 'кино на плёнке', 'old maps', 'night walks'].slice(0, 5 - 2 * i) });
   }
   for (const [i, name] of ['Harbour Paddlers', 'Night Walkers of the Left Bank and Friends', '巴黎山友会', 'Шахматы в саду', 'Film Club 35', 'Street news'].entries()) {
-    const { conversation_id } = await (i < 5 ? all[i].call('Groups.Create', { request_id: 'place', name, join_rule: 'OPEN' }) : all[i].call('Channels.Create', { request_id: 'place', name, public: true }));
+    const { conversation_id } = await (i < 5 ? all[i].call('Groups.Create', { request_id: 'place', name, join_rule: 'OPEN', history_hidden: true }) : all[i].call('Channels.Create', { request_id: 'place', name, public: true }));
     await all[i].call('Places.Put', { conversation_id, latitude: geolocation.latitude + (i + 1) * 0.005 * Math.cos(i * 2.4 + 2), longitude: geolocation.longitude + (i + 1) * 0.008 * Math.sin(i * 2.4 + 2) });
   }
   await ann.call('Profiles.Change', { request_id: 'face', first_name: 'Ann', last_name: 'Lindqvist', bio: 'Boats, bread and birds', avatar: '/art/ann.svg' });
@@ -189,9 +189,14 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'nearby-places-ask': ['#/nearby', async (page) => { await hidden(page); await page.locator('[href$="/places"]').click(); }],
     'nearby-places-here': ['#/nearby/places', async (page) => { await page.locator('[href$="/places"][aria-current]').waitFor(); await page.locator('.sharing button').click(); await page.locator('.ground .you').waitFor(); await page.locator('a.one').first().waitFor(); }],
     'nearby-put': [`#/c/${group}/details`, async (page) => {
-      await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN' });
+      await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN', history_hidden: true });
       await ann.call('Places.Put', { conversation_id: group, latitude: 48.8584, longitude: 2.2945 });
       await page.getByRole('button', { name: /48\.8584/ }).click();
+    }],
+    'nearby-placed': [`#/c/${group}`, async (page) => {
+      await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN', history_hidden: true });
+      await ann.call('Places.Put', { conversation_id: group, latitude: 48.8584, longitude: 2.2945 });
+      await page.locator('.kept[role=status]').waitFor();
     }],
     'live-start': [`#/c/${direct}`, locations],
     'live-consent': [`#/c/${direct}`, async (page) => { await ann.call('Consents.Withdraw', { purpose: 'live_location' }); await share(page); await page.locator('.agreeing').waitFor(); }],

@@ -67,6 +67,8 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	switch {
 	case info.JoinRule != pb.JoinRule_OPEN:
 		return nil, entity.Errorf(entity.Denied, "only a group or a channel that anybody may join can be on the map")
+	case showsPast(info):
+		return nil, entity.Errorf(entity.Denied, "a group can be on the map only if its older messages are hidden from new members")
 	case !pointOf(row).Valid():
 		return nil, entity.Errorf(entity.Invalid, "latitude must be from -90 to 90, and longitude from -180 to 180")
 	case pointOf(row) == geo.Point{}:
@@ -82,6 +84,12 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 		tx.EmitUnsigned(&pb.PlaceChanged{})
 	}
 	return &pb.PutPlaceResponse{}, nil
+}
+
+// showsPast reports whether a stranger who joins a group could read what its members wrote among themselves. The posts
+// of a channel are written for whoever comes.
+func showsPast(info *pb.Conversation) bool {
+	return info.GetType() == pb.Conversation_GROUP && !info.HistoryHidden
 }
 
 func requireOffered(v entity.Viewer) error {
@@ -135,7 +143,8 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 // holds reports whether a place may stay. A dissolved conversation has no admins.
 func holds(v entity.Viewer, row *pb.Placed) bool {
 	by, _ := conversation.Member(v, row.UserId)
-	return by.GetRole() >= pb.Role_ADMIN && conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN && (row.Until == 0 || row.Until > v.Now().UnixMilli())
+	info := conversation.Of(v)
+	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !showsPast(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
 // settle may run early.
@@ -230,6 +239,9 @@ func check(v *entity.View, report func(string)) {
 	}
 	if conversation.Of(v).GetJoinRule() != pb.JoinRule_OPEN {
 		report("it is on the map, and not open")
+	}
+	if showsPast(conversation.Of(v)) {
+		report("it is on the map, and shows its history to new members")
 	}
 	if by, _ := conversation.Member(v, row.UserId); by == nil {
 		report("it was put on the map by somebody who has never been a member")

@@ -488,7 +488,8 @@ export interface Methods {
   /**
    * Put puts an open group or channel on the map, or moves it. Only admins may. The place is the caller's from then on, which
    * others are not told: it goes when they are no admin any more, or cannot use the map. It also goes when the
-   * conversation is closed or dissolved, and never comes back by itself.
+   * conversation is closed or dissolved, and never comes back by itself. A group must have history_hidden
+   * (Groups.Change), and its place goes when that is turned off. Clients should say in a group that it is on the map.
    */
   'Places.Put': [PutPlaceRequest, PutPlaceResponse];
   /** Remove takes a conversation off the map. Every admin may. */

@@ -7,6 +7,7 @@ import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { typingIn } from '../dialogs/typing.ts';
+import { usePlaced } from '../groups/placed.ts';
 import { howMany, useThere } from '../groups/there.ts';
 import { ChatFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -29,6 +30,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const conversation = d.conversation_id!;
   const chosen = chosenIn(conversation);
   const seconds = useAutoDelete(conversation).value;
+  const placed = usePlaced(d);
   useThere(d);
   useEffect(() => markUnread(d, false), []);
   return (
@@ -42,6 +44,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
       </header>
       <PinnedLine conversation={conversation} />
+      {placed && <p class="kept small" role="status"><Icon name="warn" small />{t.isOnMap}</p>}
       {d.info?.protected && <p class="kept small soft"><Icon name="lock" small />{t.isProtected}</p>}
       {seconds ? <p class="kept small soft"><Icon name="clock" small />{t.deletesAfter(lasting(seconds))}</p> : null}
       <History key={conversation} dialog={d} seq={seq} />

@@ -8,6 +8,7 @@ import { Icon } from '../look/icons.tsx';
 import { Choice, Name } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { post } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { ahead, lasting, t } from '../text/all.ts';
@@ -43,6 +44,7 @@ const asBefore = -1;
 
 function Putting({ conversation_id, place }: { conversation_id: number; place?: Place }) {
   const [typed, seconds, wrong, busy] = [useSignal(place ? pointInWords(place) : ''), useSignal(place?.until ? asBefore : 0), useSignal(''), useSignal(false)];
+  const group = dialog(conversation_id)?.info?.type === 'GROUP';
   const attempt = async (work: () => Promise<void>) => {
     if (busy.value) return;
     [busy.value, wrong.value] = [true, ''];
@@ -54,7 +56,11 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
     const point = pointIn(typed.value);
     if (!point) { wrong.value = say.noPoint; return; }
     const until = seconds.value === asBefore ? place!.until : seconds.value && Math.round(serverNow()) + seconds.value * 1000;
-    void attempt(() => call('Places.Put', { conversation_id, ...point, until }).then(closeSheet));
+    void attempt(async () => {
+      if (group && !place) await call('Groups.Change', { conversation_id, history_hidden: true });
+      await call('Places.Put', { conversation_id, ...point, until });
+      closeSheet();
+    });
   };
   const remove = () => {
     closeSheet();
@@ -65,6 +71,7 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
     <Sheet title={say.onMap}>
       <form class="form scroll" onSubmit={save}>
         {say.putSays.map((text, i) => <p key={text} class={i ? 'small soft' : ''}>{text}</p>)}
+        {group && <p class="small">{place ? say.pastIsHidden : say.hidesPast}</p>}
         <label class="field"><input placeholder={say.point} aria-label={say.point} autocomplete="off" value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
         <button type="button" class="button" aria-disabled={busy.value} onClick={() => void attempt(async () => { typed.value = pointInWords(await position()); })}><Icon name="pin" small />{say.usePosition}</button>
         <ul class="rows"><Choice name={say.howLong} now={seconds.value} among={among} set={(s) => { seconds.value = s; }} /></ul>

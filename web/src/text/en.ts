@@ -76,6 +76,7 @@ export const en = {
   lastSeen: (when: string) => `last seen ${when}`,
   roughly: { ROUGHLY_UNSPECIFIED: '', RECENTLY: 'last seen recently', WITHIN_WEEK: 'last seen within a week', WITHIN_MONTH: 'last seen within a month', LONG_AGO: 'last seen a long time ago' },
   viewed: 'views',
+  isOnMap: 'This group is on the map: strangers can find it and join',
   isProtected: 'Protected: messages cannot be forwarded from here',
   deletesAfter: (time: string) => `New messages delete themselves after ${time}`,
   onlyAdmins: 'Only admins can write here',

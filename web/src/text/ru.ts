@@ -71,6 +71,7 @@ export const ru: Text = {
   lastSeen: (when) => `был(а) в сети: ${when}`,
   roughly: { ROUGHLY_UNSPECIFIED: '', RECENTLY: 'был(а) недавно', WITHIN_WEEK: 'был(а) на этой неделе', WITHIN_MONTH: 'был(а) в этом месяце', LONG_AGO: 'был(а) давно' },
   viewed: 'просмотры',
+  isOnMap: 'Группа на карте: незнакомые люди могут найти её и вступить',
   isProtected: 'Защищено: сообщения нельзя переслать',
   deletesAfter: (time) => `Автоудаление новых сообщений: ${time}`,
   onlyAdmins: 'Здесь пишут только администраторы',

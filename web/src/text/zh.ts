@@ -71,6 +71,7 @@ export const zh: Text = {
   lastSeen: (when) => `上次在线：${when}`,
   roughly: { ROUGHLY_UNSPECIFIED: '', RECENTLY: '最近在线', WITHIN_WEEK: '一周内在线', WITHIN_MONTH: '一个月内在线', LONG_AGO: '很久未在线' },
   viewed: '浏览',
+  isOnMap: '此群组在地图上：陌生人可以找到并加入',
   isProtected: '已保护：消息不能从这里转发',
   deletesAfter: (time) => `新消息将在${time}后自动删除`,
   onlyAdmins: '只有管理员可以在这里发言',

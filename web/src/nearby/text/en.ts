@@ -101,6 +101,8 @@ export const en = {
     'All adults on this server will see this exact point, with the name of the chat. They can join, and then see what members see.',
     'Choose a public place, and not somebody’s home. The members can see that the chat is on the map. It goes from there when it is closed, or when you are no longer an admin.',
   ],
+  hidesPast: 'Older messages will be hidden from new people. If an admin shows them again, the group goes from the map.',
+  pastIsHidden: 'Older messages are hidden from new people. If an admin shows them again, the group goes from the map.',
   point: 'Latitude and longitude',
   noPoint: 'Enter two numbers, such as 48.861, 2.336.',
   untilRemoved: 'Until it is taken off',
