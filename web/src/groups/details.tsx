@@ -25,7 +25,6 @@ import { me, person } from '../store/state.ts';
 import { hear, visit } from '../store/sync.ts';
 import { lasting, t } from '../text/all.ts';
 import { InCommon } from './common.tsx';
-import { Crowd } from './crowd.tsx';
 import { editing } from './edit.tsx';
 import { Leave } from './leave.tsx';
 import { Link } from './link.tsx';
@@ -92,7 +91,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           {group.value && (joinable || (isAdmin(d) && offered.value)) && <Lazy load={() => import('../nearby/put.tsx')} what="OnMap" props={{ conversation, admin: isAdmin(d), joinable }} quiet />}
           <Leave dialog={d} />
         </Rows>
-        <Crowd dialog={d} group={group} />
+        <Lazy load={() => import('./crowd.tsx')} what="Crowd" props={{ dialog: d, group }} />
       </div>
     </>
   );
