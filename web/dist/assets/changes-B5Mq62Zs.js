@@ -1,0 +1,1 @@
+export{r as confirmed}from"./changes-BN2jC_yu.js";

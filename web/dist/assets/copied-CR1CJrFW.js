@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./copied-DZQ1MNHU.js";

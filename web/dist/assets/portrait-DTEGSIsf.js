@@ -1,1 +1,0 @@
-import{F as e,G as t,at as n,xt as r}from"./first-BHAV0Qp7.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(n,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:t(i)}),r(`p`,{class:`small soft`,children:e(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-fUV8k7YG.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-BkK7wSc3.js";

@@ -1,0 +1,1 @@
+export{t as Alert,n as LiveStrip}from"./strip-DN7-HU7X.js";

@@ -1,1 +1,0 @@
-import{_t as e,nn as t,on as n}from"./first-BHAV0Qp7.js";import{t as r}from"./all-cgSZY4bD.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};
