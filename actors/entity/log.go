@@ -512,16 +512,20 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)
-	p.Epoch = v.reg.epochOf(incarnation, origin.GetStamp())
+	p.Epoch = v.epochOf(incarnation, origin.GetStamp())
 	return p
 }
 
 var origins = OneRow[pb.Origin]()
 
 // epochOf hashes, because a client must not learn a stamp: it counts the commits of everybody.
-func (r *Registry) epochOf(incarnation, origin uint64) string {
-	var room [len(Secret{}) + 16]byte
-	sum := sha256.Sum256(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(room[:0], r.secret[:]...), incarnation), origin))
+func (v *View) epochOf(incarnation, origin uint64) string {
+	var room [len(Secret{}) + 3*8]byte
+	b := append(room[:0], v.reg.secret[:]...)
+	for _, n := range [...]uint64{incarnation, origin, v.ref.ID} {
+		b = binary.BigEndian.AppendUint64(b, n)
+	}
+	sum := sha256.Sum256(b)
 	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:]), 36)
 }
 

@@ -46,7 +46,7 @@ func (r *Registry) Standing(rows Reader, ref Ref, policy *Policy, incarnation ui
 	}()
 	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, policy)
 	origin, _ := origins.Get(v)
-	return Standing{Seq: v.Head().Seq, Stamp: v.lastStamp(), Epoch: v.reg.epochOf(incarnation, origin.GetStamp()), Named: v.named()}, nil
+	return Standing{Seq: v.Head().Seq, Stamp: v.lastStamp(), Epoch: v.epochOf(incarnation, origin.GetStamp()), Named: v.named()}, nil
 }
 
 // Position returns the position of a viewer who receives the events and has missed none.

@@ -661,6 +661,7 @@ type MetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
 	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
+	Word          []byte                 `protobuf:"bytes,3,opt,name=word,proto3" json:"word,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -707,6 +708,13 @@ func (x *MetRequest) GetOtherId() string {
 		return x.OtherId
 	}
 	return ""
+}
+
+func (x *MetRequest) GetWord() []byte {
+	if x != nil {
+		return x.Word
+	}
+	return nil
 }
 
 type MetResponse struct {
@@ -1021,6 +1029,7 @@ type LeadToMeetingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
+	Word          []byte                 `protobuf:"bytes,3,opt,name=word,proto3" json:"word,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,6 +1076,13 @@ func (x *LeadToMeetingRequest) GetPart() uint32 {
 		return x.Part
 	}
 	return 0
+}
+
+func (x *LeadToMeetingRequest) GetWord() []byte {
+	if x != nil {
+		return x.Word
+	}
+	return nil
 }
 
 type LeadToMeetingResponse struct {
@@ -1776,11 +1792,12 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x16\n" +
-	"\x14RetractWordsResponse\";\n" +
+	"\x14RetractWordsResponse\"O\n" +
 	"\n" +
 	"MetRequest\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x19\n" +
-	"\bother_id\x18\x02 \x01(\tR\aotherId\"\r\n" +
+	"\bother_id\x18\x02 \x01(\tR\aotherId\x12\x12\n" +
+	"\x04word\x18\x03 \x01(\fR\x04word\"\r\n" +
 	"\vMetResponse\">\n" +
 	"\rRevealRequest\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x19\n" +
@@ -1794,10 +1811,11 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\"9\n" +
 	"\x0fWillingResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x14\n" +
-	"\x05knows\x18\x02 \x01(\bR\x05knows\">\n" +
+	"\x05knows\x18\x02 \x01(\bR\x05knows\"R\n" +
 	"\x14LeadToMeetingRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x12\n" +
-	"\x04part\x18\x02 \x01(\rR\x04part\"\x17\n" +
+	"\x04part\x18\x02 \x01(\rR\x04part\x12\x12\n" +
+	"\x04word\x18\x03 \x01(\fR\x04word\"\x17\n" +
 	"\x15LeadToMeetingResponse\"D\n" +
 	"\x15LearnEncounterRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +

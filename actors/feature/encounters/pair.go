@@ -37,7 +37,7 @@ var (
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	other, part := user.PersonOf(tx, req.OtherId), meeting.Part(req.Part)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
-	if meetings.Has(tx, key) || !agreed(tx, other) {
+	if meetings.Has(tx, key) || tookBack(tx, req.Part, req.Word) || !agreed(tx, other) {
 		return &pb.MetResponse{}, nil
 	}
 	row := &pb.Meeting{At: part.Begins().UnixMilli()}
@@ -47,7 +47,7 @@ func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	}
 	meetings.Put(tx, key, row)
 	keepLead(tx, other.Number, part)
-	tx.Tell(other.Ref(), &pb.LeadToMeetingRequest{User: tx.Self().ID, Part: req.Part})
+	tx.Tell(other.Ref(), &pb.LeadToMeetingRequest{User: tx.Self().ID, Part: req.Part, Word: req.Word})
 	return &pb.MetResponse{}, nil
 }
 
@@ -73,9 +73,10 @@ func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	return len(ago), told
 }
 
-// revealTime uses the store's secret, so that nobody can compute from it when the other phone has reported.
+// revealTime uses the store's secret, so that nobody can compute from it when the other phone has reported. With
+// the time in it, a withdrawal and a second word do not show the same delay again.
 func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
-	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part)))
+	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
 	delay := leastDelay + time.Duration(chance%uint64(mostDelay-leastDelay))
 	return tx.Now().Add(max(0, meeting.Part(key.Part).Ends().Sub(tx.Now())) + delay)
 }
@@ -102,7 +103,7 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 }
 
 func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
-	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.Minor(tx) { // That has changed since they were asked.
+	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.Minor(tx) || tookBack(tx, req.Part, req.Word) { // That has changed since they were asked.
 		unmeetBoth(tx, req.User)
 	}
 	return &pb.LeadToMeetingResponse{}, nil

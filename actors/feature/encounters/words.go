@@ -42,7 +42,7 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 		if len(word) != meeting.WordBytes {
 			return nil, entity.Errorf(entity.Invalid, "a word must have %d bytes", meeting.WordBytes)
 		}
-		if slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) }) {
+		if has(row, word) {
 			continue
 		}
 		if row.Words = append(row.Words, word); len(row.Words)+int(row.Retracted) > most {
@@ -55,6 +55,16 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 		reported.Put(tx, key, row)
 	}
 	return &pb.ReportMeetingsResponse{}, nil
+}
+
+func has(row *pb.ReportedWords, word []byte) bool {
+	return slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) })
+}
+
+// tookBack reports whether the user has withdrawn their consent since they have said a word. They may have given it again.
+func tookBack(tx *entity.Tx, part uint32, word []byte) bool {
+	row, _ := reported.Get(tx, pb.ReportedWordsKey{Part: part})
+	return row.GetRetracted() > 0 && !has(row, word)
 }
 
 func over(tx *entity.Tx, part meeting.Part) bool {
@@ -99,7 +109,7 @@ func compare(tx *entity.Tx, req *pb.CompareWordsRequest) (*pb.CompareWordsRespon
 			waiting.Put(tx, key, &pb.WaitingWord{UserId: me})
 		case first.UserId != me:
 			waiting.Delete(tx, key)
-			tx.Tell(entity.User(tx.Self().Tenant, min(me, first.UserId)), &pb.MetRequest{Part: req.Part, OtherId: max(me, first.UserId)})
+			tx.Tell(entity.User(tx.Self().Tenant, min(me, first.UserId)), &pb.MetRequest{Part: req.Part, Word: word, OtherId: max(me, first.UserId)})
 		}
 	}
 	return &pb.CompareWordsResponse{}, nil
