@@ -297,9 +297,9 @@ func (c *conn) message(m wire.Message) bool {
 			c.send(wire.AppendClose(nil, code, ""))
 		}
 		return false
-	case c.phase != talking || m.Op == wire.Pong:
-	case m.Op == wire.Ping:
-		c.ping(m.Data)
+	case c.phase != talking:
+	case m.Op == wire.Ping || m.Op == wire.Pong:
+		c.ping(m)
 	case m.Op != c.protocol.Opcode():
 		c.session.Fail(&wire.Error{Code: wire.CloseUnsupported, Msg: session.BadKind.Reason})
 	default:
@@ -320,15 +320,17 @@ const (
 
 // ping prepares the answer to a ping. Of several pings that arrive together, only the
 // last is answered, as RFC 6455 §5.5.3 allows. A client that sends too many is
-// disconnected.
-func (c *conn) ping(data []byte) {
+// disconnected. Pongs count, too, because nothing else limits them.
+func (c *conn) ping(m wire.Message) {
 	now := c.loop.server.cfg.Now().UnixMilli()
 	c.pinged = max(c.pinged, now) + pingEvery.Milliseconds()
 	if c.pinged > now+pingPatience.Milliseconds() {
 		c.session.Disconnect(session.Pinging)
 		return
 	}
-	c.pong = wire.AppendFrame(c.pong[:0], wire.Pong, data)
+	if m.Op == wire.Ping {
+		c.pong = wire.AppendFrame(c.pong[:0], wire.Pong, m.Data)
+	}
 }
 
 // cut ignores whatever the client sends from now on, and gives it time to read the error.

@@ -150,6 +150,7 @@ func TestClientsThatDoNotReadTLSAnswersAreDisconnected(t *testing.T) {
 		err := l.gnet.Execute(t.Context(), gnet.RunnableFunc(func(context.Context) error {
 			if len(l.conns) > 0 {
 				l.conns[0].send(make([]byte, 256<<10)) // In place of those answers.
+				l.conns[0].pinged = 0                  // The pongs below must not be what ends it.
 			}
 			done <- len(l.conns) == 0
 			return nil

@@ -253,6 +253,13 @@ func TestPings(t *testing.T) {
 			t.Errorf("the close code is %d, want 4011", code)
 		}
 	})
+	t.Run("so do too many pongs", func(t *testing.T) {
+		r := w.welcome("ann", "")
+		r.write(append(bytes.Repeat(frame(wire.Pong, ""), 300), frame(wire.Text, `{"id":2,"ping":{}}`)...))
+		if op, b := r.frame(); strings.Contains(string(b), `"id":2`) {
+			t.Errorf("after 300 pongs it still answers: %d %s", op, b)
+		}
+	})
 	t.Run("ten per second are allowed", func(t *testing.T) {
 		r := w.welcome("ann", "")
 		for range 200 {
