@@ -251,6 +251,11 @@ func nothingIsLeftOf(t *testing.T, ann string) {
 		if before := s.rowsOfEncounters(); len(before) != 6 {
 			t.Fatalf("the tables have %v, want rows in all six", before)
 		}
+		s.Look(caller(1, "bob"), func(v *entity.View) {
+			if events := v.Head().Seq; events != 1 { // Their times would be those of hers.
+				t.Errorf("his log has %d events, want only his consent", events)
+			}
+		})
 		ends(s)
 		left := s.rowsOfEncounters()
 		// The others keep what they have reported, and she how much it was, in two parts.

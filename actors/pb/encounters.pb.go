@@ -291,8 +291,7 @@ func (x *MetPerson) GetBoth() bool {
 
 type WaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,13 +324,6 @@ func (x *WaveRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use WaveRequest.ProtoReflect.Descriptor instead.
 func (*WaveRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *WaveRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
 }
 
 func (x *WaveRequest) GetUserId() string {
@@ -387,8 +379,7 @@ func (x *WaveResponse) GetBoth() bool {
 
 type ForgetEncounterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -421,13 +412,6 @@ func (x *ForgetEncounterRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ForgetEncounterRequest.ProtoReflect.Descriptor instead.
 func (*ForgetEncounterRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *ForgetEncounterRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
 }
 
 func (x *ForgetEncounterRequest) GetUserId() string {
@@ -1433,7 +1417,8 @@ func (*UnwindMeetingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{30}
 }
 
-// EncountersChanged says that Encounters.List has another answer. It does not say who, because events stay.
+// EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
+// would show which two people have met. So ask again after each connection.
 type EncountersChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1772,17 +1757,13 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x14\n" +
 	"\x05waved\x18\x03 \x01(\bR\x05waved\x12\x12\n" +
-	"\x04both\x18\x04 \x01(\bR\x04both\"E\n" +
-	"\vWaveRequest\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\"\n" +
+	"\x04both\x18\x04 \x01(\bR\x04both\"&\n" +
+	"\vWaveRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\"\n" +
 	"\fWaveResponse\x12\x12\n" +
-	"\x04both\x18\x01 \x01(\bR\x04both\"P\n" +
-	"\x16ForgetEncounterRequest\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x19\n" +
+	"\x04both\x18\x01 \x01(\bR\x04both\"1\n" +
+	"\x16ForgetEncounterRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x19\n" +
 	"\x17ForgetEncounterResponse\"?\n" +
 	"\x13CompareWordsRequest\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x14\n" +
@@ -1828,7 +1809,7 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x12NoticeWaveResponse\"\x17\n" +
 	"\x15UnwindMeetingsRequest\"\x18\n" +
 	"\x16UnwindMeetingsResponse\" \n" +
-	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x02\x18\x01\"\xea\x01\n" +
+	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x03\x18\x01\"\xea\x01\n" +
 	"\rReportedWords\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x1a\n" +
 	"\x05words\x18\x02 \x03(\fB\x04\xb0\xb5\x18\x01R\x05words\x12\x1c\n" +
@@ -1848,14 +1829,13 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05waved\x18\x03 \x01(\bR\x05waved\x12$\n" +
 	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:Q\x9a\xb5\x18M\b\xcc\x02\x1a\x1fto show them whom they have met*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at2\xcf\t\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at2\xd5\t\n" +
 	"\n" +
 	"Encounters\x12V\n" +
 	"\x06Report\x12\x1e.kith.v1.ReportMeetingsRequest\x1a\x1f.kith.v1.ReportMeetingsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
-	"\x04List\x12\x1e.kith.v1.ListEncountersRequest\x1a\x1f.kith.v1.ListEncountersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12=\n" +
-	"\x04Wave\x12\x14.kith.v1.WaveRequest\x1a\x15.kith.v1.WaveResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12W\n" +
-	"\x06Forget\x12\x1f.kith.v1.ForgetEncounterRequest\x1a .kith.v1.ForgetEncounterResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12R\n" +
+	"\x04List\x12\x1e.kith.v1.ListEncountersRequest\x1a\x1f.kith.v1.ListEncountersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
+	"\x04Wave\x12\x14.kith.v1.WaveRequest\x1a\x15.kith.v1.WaveResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Z\n" +
+	"\x06Forget\x12\x1f.kith.v1.ForgetEncounterRequest\x1a .kith.v1.ForgetEncounterResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12R\n" +
 	"\aCompare\x12\x1c.kith.v1.CompareWordsRequest\x1a\x1d.kith.v1.CompareWordsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x06(\x01@\x01\x12T\n" +
 	"\aRetract\x12\x1c.kith.v1.RetractWordsRequest\x1a\x1d.kith.v1.RetractWordsResponse\"\f\x8a\xb5\x18\b\b\x06(\x010\x01@\x01\x12<\n" +

@@ -148,7 +148,7 @@ func (t *Town) outing(ctx context.Context) error {
 		}
 		for _, other := range met.People {
 			if r := t.people[other.UserId]; r != nil && !r.Visitor && t.isVisitor(id) && !other.Both {
-				t.report(ctx, t.ask(ctx, r, "Encounters.Wave", &pb.WaveRequest{RequestId: fmt.Sprint("wave ", id, other.Part), UserId: id}, &pb.WaveResponse{}))
+				t.report(ctx, t.ask(ctx, r, "Encounters.Wave", &pb.WaveRequest{UserId: id}, &pb.WaveResponse{}))
 			}
 		}
 	}

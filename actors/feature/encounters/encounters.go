@@ -107,8 +107,10 @@ func know(tx *entity.Tx, other entity.Caller, part uint32) {
 	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
 	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Begins().UnixMilli())
 	keep(tx, other.Number, row)
-	tx.EmitUnsigned(&pb.EncountersChanged{})
+	changed(tx)
 }
+
+func changed(tx *entity.Tx) { tx.SignalUnsigned([]uint64{tx.Self().ID}, &pb.EncountersChanged{}) }
 
 // keep stores an encounter, and lets two people write to each other who have both waved.
 func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
@@ -130,7 +132,7 @@ func drop(tx *entity.Tx, other uint64) bool {
 	}
 	known.Delete(tx, pb.EncounterKey{User: other})
 	user.Waves.Delete(tx, pb.MutualWaveKey{User: other})
-	tx.EmitUnsigned(&pb.EncountersChanged{})
+	changed(tx)
 	return true
 }
 
@@ -180,17 +182,17 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 		row.Waved = true
 		keep(tx, other.Number, row)
 		tx.Tell(other.Ref(), &pb.NoticeWaveRequest{})
-		tx.Emit(&pb.EncountersChanged{})
+		changed(tx)
 	}
 	return &pb.WaveResponse{Both: row.WavedAtMe}, nil
 }
 
-// notice emits nothing unless the user has waved, too.
+// notice says nothing unless the user has waved, too.
 func notice(tx *entity.Tx, _ *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
 	if row := encounter(tx, tx.Caller()).CloneVT(); row != nil && !row.WavedAtMe {
 		row.WavedAtMe = true
 		if keep(tx, tx.Caller().Number, row); row.Waved {
-			tx.EmitUnsigned(&pb.EncountersChanged{})
+			changed(tx)
 		}
 	}
 	return &pb.NoticeWaveResponse{}, nil

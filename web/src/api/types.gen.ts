@@ -821,6 +821,7 @@ export interface Events {
 export type Signal =
   | 'ReadMoved'
   | 'DeliveredMoved'
+  | 'EncountersChanged'
   | 'LiveMoved'
   | 'CameNear'
   | 'LiveEnded'
@@ -2657,7 +2658,6 @@ export interface MetPerson {
 }
 
 export interface WaveRequest {
-  request_id?: string;
   user_id?: string;
 }
 
@@ -2666,13 +2666,15 @@ export interface WaveResponse {
 }
 
 export interface ForgetEncounterRequest {
-  request_id?: string;
   user_id?: string;
 }
 
 export type ForgetEncounterResponse = Record<string, never>;
 
-/** EncountersChanged says that Encounters.List has another answer. It does not say who, because events stay. */
+/**
+ * EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
+ * would show which two people have met. So ask again after each connection.
+ */
 export type EncountersChanged = Record<string, never>;
 
 export interface BeginFileRequest {

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open, type Refused } from '../api/link.ts';
 import type { ListEncountersResponse, MetPerson } from '../api/types.gen.ts';
 import { openDirect } from '../dialogs/direct.ts';
 import { PersonFace } from '../look/face.tsx';
@@ -10,7 +10,7 @@ import { Icon } from '../look/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { everyPage } from '../store/mine.ts';
-import { post } from '../store/outbox.ts';
+import { post, refusal } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { hear, profiles } from '../store/sync.ts';
 import { onDevice, serverNow } from '../store/time.ts';
@@ -27,7 +27,7 @@ const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
 
-const shown = () => {}; // The page shows the server's sentence.
+const show = (no: Refused) => { refusal.value = no.message; };
 
 export function Met() {
   const met = useMet();
@@ -45,8 +45,8 @@ export function Met() {
 function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson }) {
   const name = nameOf(person(user_id));
   const { day, time } = partOfDay(part, serverNow(), language.value);
-  const forget = () => confirm(say.forget(name), say.forgetSays, say.forgetDo, () => void post('Encounters.Forget', { user_id }).catch(shown));
-  const act = () => void (both ? openDirect(user_id) : waved || post('Encounters.Wave', { user_id }).catch(shown));
+  const forget = () => confirm(say.forget(name), say.forgetSays, say.forgetDo, () => void call('Encounters.Forget', { user_id }).catch(show));
+  const act = () => void (both ? openDirect(user_id) : waved || call('Encounters.Wave', { user_id }).catch(show));
   return (
     <li>
       <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
@@ -65,7 +65,7 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
 function Consent() {
   const agree = () => {
     closeSheet();
-    post('Consents.Give', { purpose: meetings, version }).catch(shown);
+    post('Consents.Give', { purpose: meetings, version }).catch(() => {}); // The page shows the server's sentence.
   };
   return (
     <Sheet title={say.metAsk}>

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./changes-BN2jC_yu.js";

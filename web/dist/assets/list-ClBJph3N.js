@@ -1,0 +1,1 @@
+export{n as askRemove}from"./list-ttmrbQ0G.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-Cv2Fz1vR.js";

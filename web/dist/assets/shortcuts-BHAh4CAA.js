@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-fUV8k7YG.js";

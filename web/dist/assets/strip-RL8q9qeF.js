@@ -1,1 +1,0 @@
-export{t as Alert,n as LiveStrip}from"./strip-DN7-HU7X.js";

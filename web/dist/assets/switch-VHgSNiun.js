@@ -1,1 +1,0 @@
-import{cn as e,in as t,yt as n}from"./first-liwJnnt1.js";import{t as r}from"./all-CM2qhSGe.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

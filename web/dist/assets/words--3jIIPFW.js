@@ -1,1 +1,0 @@
-export{t as say}from"./words-ED6mMx6i.js";
