@@ -99,7 +99,10 @@ func TestADownloadEndsWithTheRightToIt(t *testing.T) {
 		status int
 	}{
 		{bob, func() { ann.calls("Groups.Remove", `{"conversation_id":%s,"user_id":"bob"}`, film.conversation) }, 403},
-		{cat, func() { cat.calls("Devices.SignOut", `{"device_id":"phone"}`) }, 401},
+		{cat, func() {
+			cat.calls("Devices.SignOut", `{"device_id":"phone"}`) // Its reply is released just before the door hears of it.
+			soon(t, "the door knows", func() bool { return cat.asks("HEAD", film.path(), nil).StatusCode == 401 })
+		}, 401},
 		{key, func() { s.key(t, httpapi.KeysRequest{Revoke: "shop"}, "") }, 401},
 		{ann, func() { ann.calls("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, film.conversation, film.seq) }, 404},
 	} {
