@@ -192,9 +192,11 @@ func keep(tx *entity.Tx, row *pb.Placed) {
 	} else if !proto.Equal(old, row) {
 		placed.Put(tx, row)
 	}
-	if row.GetUntil() != 0 {
+	switch {
+	case tx.Told() && row.GetUntil() == old.GetUntil(): // A timer names its caller, and that of a tell may have been erased.
+	case row.GetUntil() != 0:
 		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.SettlePlaceRequest{})
-	} else if old.GetUntil() != 0 {
+	case old.GetUntil() != 0:
 		tx.CancelTold(nil, &pb.SettlePlaceRequest{})
 	}
 }
