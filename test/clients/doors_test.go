@@ -168,6 +168,13 @@ var trials = []trial{
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
 	{"Polls.Close", poll(nil), "ok ok denied not_found not_found"},
 	{"Typing.Type", of(nil), "ok ok ok not_found not_found"},
+	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // Nobody has agreed.
+	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},
+	{"Live.Now", of(nil), "ok ok ok not_found not_found"},
+	{"Live.Stop", of(object{"seq": 1}), "ok ok ok ok not_found"},
+	{"Places.Put", of(nil), "denied denied denied not_found not_found"}, // The group is not open.
+	{"Places.Get", of(nil), "ok ok ok ok ok"},
+	{"Places.Remove", of(nil), "ok ok denied not_found not_found"},
 	{"Modes.SetDiscreet", of(object{"on": true}), "ok ok ok not_found not_found"},
 	{"Modes.SetProtected", of(object{"on": false}), "ok ok denied not_found not_found"},
 	{"Timers.SetAutoDelete", of(object{"seconds": 24 * 3600}), "ok ok denied not_found not_found"},
