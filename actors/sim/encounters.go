@@ -85,14 +85,15 @@ func (o *oracle) wrongMet(c *entity.Call, reply *pb.ListEncountersResponse) stri
 	return ""
 }
 
-// compareMeetings checks at the end that both sides of each encounter agree.
+// compareMeetings checks at the end that both people have each encounter. Their waves can differ: one that is on its way
+// while they forget each other and are told anew counts only for its receiver, until its sender waves again.
 func (d *driver) compareMeetings() {
 	for _, user := range people {
 		who := d.signer(user)
 		for _, p := range d.metBy(who) {
 			both := false
 			for _, q := range d.metBy(d.signer(p.UserId)) {
-				both = both || q.UserId == user && q.Both == p.Both
+				both = both || q.UserId == user
 			}
 			if !both {
 				d.w.fail("%s has met %v, who does not agree", user, p)
