@@ -17,6 +17,8 @@ var (
 	Admins  = entity.TableBy[pb.StaffKey]()   // current admins, and the owner
 	Numbers = entity.TableBy[pb.MemberNumberKey]()
 
+	Bans = entity.TableBy[pb.BanKey]() // The feature groups writes it.
+
 	Hidden       = entity.TableBy[pb.HiddenKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )
@@ -68,26 +70,7 @@ func RequireParty(v entity.Viewer) (*pb.Member, error) {
 }
 
 // RequireSender returns the caller's member row, or an error if they may not send messages.
-func RequireSender(v entity.Viewer) (*pb.Member, error) {
-	me, err := RequireMember(v)
-	if err != nil {
-		return nil, err
-	}
-	return me, RequireRole(me, Of(v).GetPermissions().GetSend(), "send messages here")
-}
-
-// RequireRole returns an error if a member's role is too low. act completes the sentence
-// "only admins can …".
-func RequireRole(m *pb.Member, least pb.Role, act string) error {
-	switch {
-	case m.Role >= least:
-		return nil
-	case least == pb.Role_OWNER:
-		return entity.Errorf(entity.Denied, "only the owner can %s", act)
-	default:
-		return entity.Errorf(entity.Denied, "only admins can %s", act)
-	}
-}
+func RequireSender(v entity.Viewer) (*pb.Member, error) { return Require(v, pb.Right_SEND) }
 
 // Member returns a current or former member by their user id, or nil, and whether they are
 // a current one.

@@ -82,7 +82,7 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, from 
 	key, m := enroll(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled = tx.Head().Ordinal, false
-	m.Added = (info.Type == pb.Conversation_GROUP || info.Type == pb.Conversation_CHANNEL) && user != tx.Caller().User && tx.Caller().Key() == ""
+	m.Added = Managed(info) && user != tx.Caller().User && tx.Caller().Key() == ""
 	if m.AddedBy = 0; m.Added {
 		by, _ := Member(tx, tx.Caller().User)
 		m.AddedBy = by.GetNumber()
@@ -164,7 +164,7 @@ func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) 
 
 // closeAt changes a member's row to that of a former member.
 func closeAt(m *pb.Member, seq uint64) {
-	m.Role = pb.Role_ROLE_UNSPECIFIED
+	m.Role, m.Roles = pb.Role_ROLE_UNSPECIFIED, nil
 	m.Readable[len(m.Readable)-1].Through = seq
 }
 

@@ -7,8 +7,10 @@ import (
 
 // HidesMembers reports whether members cannot see each other. In a channel they only see
 // its admins, and on a page only its owner.
-func HidesMembers(v entity.Viewer) bool {
-	is := Of(v).GetType()
+func HidesMembers(v entity.Viewer) bool { return hidesMembers(Of(v)) }
+
+func hidesMembers(info *pb.Conversation) bool {
+	is := info.GetType()
 	return is == pb.Conversation_CHANNEL || is == pb.Conversation_PAGE
 }
 

@@ -11,10 +11,19 @@ import (
 
 // Noun returns the word for a conversation in error messages.
 func Noun(info *pb.Conversation) string {
-	if info.GetType() == pb.Conversation_CHANNEL {
+	switch info.GetType() {
+	case pb.Conversation_CHANNEL:
 		return "channel"
+	case pb.Conversation_TRIBE:
+		return "tribe"
 	}
 	return "group"
+}
+
+// Managed reports whether a conversation has admins, who decide about its members: see the service Groups.
+func Managed(info *pb.Conversation) bool {
+	is := info.GetType()
+	return is == pb.Conversation_GROUP || is == pb.Conversation_CHANNEL || is == pb.Conversation_TRIBE
 }
 
 // Permit copies the permissions that are set in change to p.

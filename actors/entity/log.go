@@ -28,6 +28,8 @@ type Reach struct {
 	Intervals []*pb.Interval // sorted, inclusive; only the last one may be open (through 0)
 	Hidden    func(seq uint64) bool
 	Since     uint64 // the last seq when the viewer last joined
+	// Silent means that the viewer's channel has only signals: for their sessions the log is empty. They read it with queries.
+	Silent bool
 }
 
 // Everything is the reach of a viewer who may read the whole log.
@@ -397,11 +399,14 @@ const replayReserve = 16
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, policy *Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, policy)
-	head := v.Head()
-	if err := v.requireDense(v.Reach(viewer), after, head.Seq); err != nil {
+	head, reach := v.Head(), v.Reach(viewer)
+	if reach.Silent {
+		return Page{Through: after}
+	}
+	if err := v.requireDense(reach, after, head.Seq); err != nil {
 		return Page{Err: err}
 	}
-	p := replay{View: v, reach: v.Reach(viewer), limit: max(1, limit), page: Page{Through: after}}
+	p := replay{View: v, reach: reach, limit: max(1, limit), page: Page{Through: after}}
 	p.last = p.reach.Last(head.Seq)
 	for _, in := range p.reach.Intervals {
 		from, through := max(in.From, p.page.Through+1), p.last
@@ -509,6 +514,9 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
 	p.Head, p.Since, p.Stamp, p.Named = reach.Last(v.Head().Seq), reach.Since, v.lastStamp(), v.named()
+	if reach.Silent {
+		p.Head = 0
+	}
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)

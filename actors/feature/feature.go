@@ -35,6 +35,7 @@ import (
 	"kith/actors/feature/signin"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
+	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
 	"kith/actors/feature/webhooks"
 )
@@ -54,6 +55,7 @@ var All = []entity.Feature{
 	groups.Feature,
 	channels.Feature,
 	pages.Feature,
+	tribes.Feature,
 	messages.Feature,
 	files.Feature,
 	pins.Feature,

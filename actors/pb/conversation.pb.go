@@ -21,6 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A Role is the rank of a member. What they may do also depends on custom roles and restrictions: see Right.
 type Role int32
 
 const (
@@ -177,6 +178,107 @@ func (JoinRule) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{2}
 }
 
+type Right_Kind int32
+
+const (
+	Right_KIND_UNSPECIFIED Right_Kind = 0
+	Right_SEND             Right_Kind = 1 // Messages, or posts. The next six are of no use without it, except in comments.
+	Right_SEND_PICTURES    Right_Kind = 2 // Also stickers.
+	Right_SEND_FILMS       Right_Kind = 3
+	Right_SEND_VOICE       Right_Kind = 4
+	Right_SEND_FILES       Right_Kind = 5
+	Right_SEND_POLLS       Right_Kind = 6
+	Right_SEND_LINKS       Right_Kind = 7
+	Right_REACT            Right_Kind = 8
+	Right_COMMENT          Right_Kind = 9 // On posts.
+	Right_INVITE           Right_Kind = 10
+	Right_PIN              Right_Kind = 11
+	Right_CHANGE_INFO      Right_Kind = 12 // The name and the announcement.
+	// Admins have the following rights by their rank.
+	Right_APPROVE         Right_Kind = 13 // Decide about requests to join.
+	Right_DELETE_MESSAGES Right_Kind = 14 // Of others. In a tribe: also posts and comments, and handle reports.
+	Right_RESTRICT        Right_Kind = 15
+	Right_BAN             Right_Kind = 16
+	Right_SEE_LOG         Right_Kind = 17
+	Right_CHANGE_SETTINGS Right_Kind = 18
+	Right_MANAGE_ROLES    Right_Kind = 19
+)
+
+// Enum value maps for Right_Kind.
+var (
+	Right_Kind_name = map[int32]string{
+		0:  "KIND_UNSPECIFIED",
+		1:  "SEND",
+		2:  "SEND_PICTURES",
+		3:  "SEND_FILMS",
+		4:  "SEND_VOICE",
+		5:  "SEND_FILES",
+		6:  "SEND_POLLS",
+		7:  "SEND_LINKS",
+		8:  "REACT",
+		9:  "COMMENT",
+		10: "INVITE",
+		11: "PIN",
+		12: "CHANGE_INFO",
+		13: "APPROVE",
+		14: "DELETE_MESSAGES",
+		15: "RESTRICT",
+		16: "BAN",
+		17: "SEE_LOG",
+		18: "CHANGE_SETTINGS",
+		19: "MANAGE_ROLES",
+	}
+	Right_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"SEND":             1,
+		"SEND_PICTURES":    2,
+		"SEND_FILMS":       3,
+		"SEND_VOICE":       4,
+		"SEND_FILES":       5,
+		"SEND_POLLS":       6,
+		"SEND_LINKS":       7,
+		"REACT":            8,
+		"COMMENT":          9,
+		"INVITE":           10,
+		"PIN":              11,
+		"CHANGE_INFO":      12,
+		"APPROVE":          13,
+		"DELETE_MESSAGES":  14,
+		"RESTRICT":         15,
+		"BAN":              16,
+		"SEE_LOG":          17,
+		"CHANGE_SETTINGS":  18,
+		"MANAGE_ROLES":     19,
+	}
+)
+
+func (x Right_Kind) Enum() *Right_Kind {
+	p := new(Right_Kind)
+	*p = x
+	return p
+}
+
+func (x Right_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Right_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_conversation_conversation_proto_enumTypes[3].Descriptor()
+}
+
+func (Right_Kind) Type() protoreflect.EnumType {
+	return &file_actors_conversation_conversation_proto_enumTypes[3]
+}
+
+func (x Right_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Right_Kind.Descriptor instead.
+func (Right_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0, 0}
+}
+
 type Conversation_Type int32
 
 const (
@@ -185,6 +287,9 @@ const (
 	Conversation_GROUP            Conversation_Type = 2
 	Conversation_CHANNEL          Conversation_Type = 3
 	Conversation_PAGE             Conversation_Type = 4 // Of a person: only they write, and others follow them.
+	Conversation_TRIBE            Conversation_Type = 5 // Its messages are posts.
+	Conversation_THREAD           Conversation_Type = 6 // The comments on a post.
+	Conversation_ROOM             Conversation_Type = 7 // Its messages are signals.
 )
 
 // Enum value maps for Conversation_Type.
@@ -195,6 +300,9 @@ var (
 		2: "GROUP",
 		3: "CHANNEL",
 		4: "PAGE",
+		5: "TRIBE",
+		6: "THREAD",
+		7: "ROOM",
 	}
 	Conversation_Type_value = map[string]int32{
 		"TYPE_UNSPECIFIED": 0,
@@ -202,6 +310,9 @@ var (
 		"GROUP":            2,
 		"CHANNEL":          3,
 		"PAGE":             4,
+		"TRIBE":            5,
+		"THREAD":           6,
+		"ROOM":             7,
 	}
 )
 
@@ -216,11 +327,11 @@ func (x Conversation_Type) String() string {
 }
 
 func (Conversation_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_conversation_conversation_proto_enumTypes[3].Descriptor()
+	return file_actors_conversation_conversation_proto_enumTypes[4].Descriptor()
 }
 
 func (Conversation_Type) Type() protoreflect.EnumType {
-	return &file_actors_conversation_conversation_proto_enumTypes[3]
+	return &file_actors_conversation_conversation_proto_enumTypes[4]
 }
 
 func (x Conversation_Type) Number() protoreflect.EnumNumber {
@@ -229,7 +340,259 @@ func (x Conversation_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conversation_Type.Descriptor instead.
 func (Conversation_Type) EnumDescriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6, 0}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10, 0}
+}
+
+// Visibility says what people who are not members see of a tribe.
+type Conversation_Visibility int32
+
+const (
+	Conversation_VISIBILITY_UNSPECIFIED Conversation_Visibility = 0
+	Conversation_HIDDEN                 Conversation_Visibility = 1 // Nothing, unless they have an invitation.
+	Conversation_LISTED                 Conversation_Visibility = 2 // What the tribe is about, but no posts.
+	Conversation_PUBLIC                 Conversation_Visibility = 3 // Also the posts that their authors have made public.
+)
+
+// Enum value maps for Conversation_Visibility.
+var (
+	Conversation_Visibility_name = map[int32]string{
+		0: "VISIBILITY_UNSPECIFIED",
+		1: "HIDDEN",
+		2: "LISTED",
+		3: "PUBLIC",
+	}
+	Conversation_Visibility_value = map[string]int32{
+		"VISIBILITY_UNSPECIFIED": 0,
+		"HIDDEN":                 1,
+		"LISTED":                 2,
+		"PUBLIC":                 3,
+	}
+)
+
+func (x Conversation_Visibility) Enum() *Conversation_Visibility {
+	p := new(Conversation_Visibility)
+	*p = x
+	return p
+}
+
+func (x Conversation_Visibility) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Conversation_Visibility) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_conversation_conversation_proto_enumTypes[5].Descriptor()
+}
+
+func (Conversation_Visibility) Type() protoreflect.EnumType {
+	return &file_actors_conversation_conversation_proto_enumTypes[5]
+}
+
+func (x Conversation_Visibility) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Conversation_Visibility.Descriptor instead.
+func (Conversation_Visibility) EnumDescriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10, 1}
+}
+
+// A Right is something that a member may or may not do. Their rank and their custom roles give them rights.
+// Custom roles and restrictions take rights away, and a denial always wins. Nothing is denied to the owner.
+// What is denied in a tribe is also denied in its comments and groups.
+type Right struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Right) Reset() {
+	*x = Right{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Right) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Right) ProtoMessage() {}
+
+func (x *Right) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Right.ProtoReflect.Descriptor instead.
+func (*Right) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
+}
+
+// A CustomRole gives rights to the members who have it, or takes them away.
+type CustomRole struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // From 1, never reused.
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Allows        []Right_Kind           `protobuf:"varint,3,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
+	Denies        []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CustomRole) Reset() {
+	*x = CustomRole{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CustomRole) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CustomRole) ProtoMessage() {}
+
+func (x *CustomRole) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CustomRole.ProtoReflect.Descriptor instead.
+func (*CustomRole) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CustomRole) GetId() uint32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *CustomRole) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CustomRole) GetAllows() []Right_Kind {
+	if x != nil {
+		return x.Allows
+	}
+	return nil
+}
+
+func (x *CustomRole) GetDenies() []Right_Kind {
+	if x != nil {
+		return x.Denies
+	}
+	return nil
+}
+
+// A Restriction takes rights from one member. It stays if they leave and come back.
+type Restriction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Denies        []Right_Kind           `protobuf:"varint,1,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: until it is lifted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Restriction) Reset() {
+	*x = Restriction{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Restriction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Restriction) ProtoMessage() {}
+
+func (x *Restriction) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Restriction.ProtoReflect.Descriptor instead.
+func (*Restriction) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Restriction) GetDenies() []Right_Kind {
+	if x != nil {
+		return x.Denies
+	}
+	return nil
+}
+
+func (x *Restriction) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+// AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
+// event that ends its log. The server checks their subscriptions again, and ends those that are over.
+type AccessChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccessChanged) Reset() {
+	*x = AccessChanged{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccessChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccessChanged) ProtoMessage() {}
+
+func (x *AccessChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccessChanged.ProtoReflect.Descriptor instead.
+func (*AccessChanged) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
 }
 
 // BecameLarge is the last event that all members get without a subscription: the conversation has so
@@ -242,7 +605,7 @@ type BecameLarge struct {
 
 func (x *BecameLarge) Reset() {
 	*x = BecameLarge{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -254,7 +617,7 @@ func (x *BecameLarge) String() string {
 func (*BecameLarge) ProtoMessage() {}
 
 func (x *BecameLarge) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[0]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -267,7 +630,7 @@ func (x *BecameLarge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BecameLarge.ProtoReflect.Descriptor instead.
 func (*BecameLarge) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
 }
 
 // An Interval is a closed range of seqs. If `through` is 0, the range has no end yet.
@@ -281,7 +644,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +656,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[1]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +669,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{1}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Interval) GetFrom() uint64 {
@@ -338,17 +701,19 @@ type Member struct {
 	Since    uint64      `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"` // Last seq of the log when they last joined.
 	// Number of messages when they last joined. Earlier messages do not count as unread for
 	// them.
-	JoinedOrdinal uint64 `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
-	Added         bool   `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                     // Another person has added them. Then they know nobody here until they write.
-	Expelled      bool   `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`               // They were removed, so they cannot fetch files any more.
-	AddedBy       uint32 `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"` // Member number of that other person.
+	JoinedOrdinal uint64       `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
+	Added         bool         `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                     // Another person has added them. Then they know nobody here until they write.
+	Expelled      bool         `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`               // They were removed, so they cannot fetch files any more.
+	AddedBy       uint32       `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"` // Member number of that other person.
+	Roles         []uint32     `protobuf:"varint,11,rep,packed,name=roles,proto3" json:"roles,omitempty"`             // Ids of their custom roles. They end when the member leaves.
+	Restriction   *Restriction `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -360,7 +725,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[2]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -373,7 +738,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{2}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Member) GetNumber() uint32 {
@@ -446,6 +811,20 @@ func (x *Member) GetAddedBy() uint32 {
 	return 0
 }
 
+func (x *Member) GetRoles() []uint32 {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *Member) GetRestriction() *Restriction {
+	if x != nil {
+		return x.Restriction
+	}
+	return nil
+}
+
 // Present marks a current member. Rows of former members stay only in Member. The audience of
 // an event is read from this table, so that former members do not make it slower.
 type Present struct {
@@ -457,7 +836,7 @@ type Present struct {
 
 func (x *Present) Reset() {
 	*x = Present{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +848,7 @@ func (x *Present) String() string {
 func (*Present) ProtoMessage() {}
 
 func (x *Present) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +861,7 @@ func (x *Present) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Present.ProtoReflect.Descriptor instead.
 func (*Present) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Present) GetFrom() uint64 {
@@ -502,7 +881,7 @@ type Staff struct {
 
 func (x *Staff) Reset() {
 	*x = Staff{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +893,7 @@ func (x *Staff) String() string {
 func (*Staff) ProtoMessage() {}
 
 func (x *Staff) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +906,7 @@ func (x *Staff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staff.ProtoReflect.Descriptor instead.
 func (*Staff) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
 }
 
 // MemberNumber finds a member by number.
@@ -541,7 +920,7 @@ type MemberNumber struct {
 
 func (x *MemberNumber) Reset() {
 	*x = MemberNumber{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +932,7 @@ func (x *MemberNumber) String() string {
 func (*MemberNumber) ProtoMessage() {}
 
 func (x *MemberNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +945,7 @@ func (x *MemberNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberNumber.ProtoReflect.Descriptor instead.
 func (*MemberNumber) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MemberNumber) GetUserId() string {
@@ -617,16 +996,21 @@ type Conversation struct {
 	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
 	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
 	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
-	Silent            uint32   `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
-	WishedAt          []uint64 `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"`                       // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
-	AutoDeleteSeconds uint32   `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // After which new messages delete themselves; 0: never.
+	Silent            uint32                  `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
+	WishedAt          []uint64                `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"`                       // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
+	AutoDeleteSeconds uint32                  `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // After which new messages delete themselves; 0: never.
+	Roles             []*CustomRole           `protobuf:"bytes,26,rep,name=roles,proto3" json:"roles,omitempty"`
+	Under             uint64                  `protobuf:"varint,27,opt,name=under,proto3" json:"under,omitempty"`                                                // Id of the tribe to which a group belongs, or of the tribe or page with the post of a thread; 0: none.
+	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // Only of a thread: seq of its post.
+	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Only of a tribe.
+	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Only of a tribe: it was dissolved, and can be read and moderated until its days of grace are over.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Conversation) Reset() {
 	*x = Conversation{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -638,7 +1022,7 @@ func (x *Conversation) String() string {
 func (*Conversation) ProtoMessage() {}
 
 func (x *Conversation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -651,7 +1035,7 @@ func (x *Conversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversation.ProtoReflect.Descriptor instead.
 func (*Conversation) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Conversation) GetType() Conversation_Type {
@@ -822,6 +1206,41 @@ func (x *Conversation) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
+func (x *Conversation) GetRoles() []*CustomRole {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *Conversation) GetUnder() uint64 {
+	if x != nil {
+		return x.Under
+	}
+	return 0
+}
+
+func (x *Conversation) GetPost() uint64 {
+	if x != nil {
+		return x.Post
+	}
+	return 0
+}
+
+func (x *Conversation) GetVisibility() Conversation_Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return Conversation_VISIBILITY_UNSPECIFIED
+}
+
+func (x *Conversation) GetFrozen() bool {
+	if x != nil {
+		return x.Frozen
+	}
+	return false
+}
+
 // Permissions contains the lowest role that may perform each action. In a change,
 // ROLE_UNSPECIFIED leaves a permission as it is; in a new group, it means the default.
 type Permissions struct {
@@ -830,14 +1249,16 @@ type Permissions struct {
 	Invite     Role                   `protobuf:"varint,2,opt,name=invite,proto3,enum=kith.v1.Role" json:"invite,omitempty"`                           // Default MEMBER.
 	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Name and announcement. Default ADMIN.
 	// Pin messages. Default ADMIN; in a direct conversation, both people may pin.
-	Pin           Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
+	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
+	// Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them.
+	Withheld      []Right_Kind `protobuf:"varint,5,rep,packed,name=withheld,proto3,enum=kith.v1.Right_Kind" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Permissions) Reset() {
 	*x = Permissions{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +1270,7 @@ func (x *Permissions) String() string {
 func (*Permissions) ProtoMessage() {}
 
 func (x *Permissions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +1283,7 @@ func (x *Permissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Permissions.ProtoReflect.Descriptor instead.
 func (*Permissions) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Permissions) GetSend() Role {
@@ -893,6 +1314,13 @@ func (x *Permissions) GetPin() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
+func (x *Permissions) GetWithheld() []Right_Kind {
+	if x != nil {
+		return x.Withheld
+	}
+	return nil
+}
+
 // A Hidden row marks a message that one member deleted for themselves.
 type Hidden struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -902,7 +1330,7 @@ type Hidden struct {
 
 func (x *Hidden) Reset() {
 	*x = Hidden{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +1342,7 @@ func (x *Hidden) String() string {
 func (*Hidden) ProtoMessage() {}
 
 func (x *Hidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +1355,7 @@ func (x *Hidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hidden.ProtoReflect.Descriptor instead.
 func (*Hidden) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12}
 }
 
 // A HiddenCount contains the number of members who deleted a message for themselves. When all
@@ -942,7 +1370,7 @@ type HiddenCount struct {
 
 func (x *HiddenCount) Reset() {
 	*x = HiddenCount{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1382,7 @@ func (x *HiddenCount) String() string {
 func (*HiddenCount) ProtoMessage() {}
 
 func (x *HiddenCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1395,7 @@ func (x *HiddenCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenCount.ProtoReflect.Descriptor instead.
 func (*HiddenCount) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HiddenCount) GetMembers() uint32 {
@@ -999,7 +1427,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1439,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1452,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Marked) GetBits() []byte {
@@ -1046,7 +1474,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1486,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1499,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Expired) GetSeq() uint64 {
@@ -1100,7 +1528,7 @@ type HiddenLately struct {
 
 func (x *HiddenLately) Reset() {
 	*x = HiddenLately{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1540,7 @@ func (x *HiddenLately) String() string {
 func (*HiddenLately) ProtoMessage() {}
 
 func (x *HiddenLately) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1553,7 @@ func (x *HiddenLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenLately.ProtoReflect.Descriptor instead.
 func (*HiddenLately) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HiddenLately) GetStamp() uint64 {
@@ -1146,12 +1574,52 @@ var File_actors_conversation_conversation_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x19\n" +
+	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xbe\x02\n" +
+	"\x05Right\"\xb4\x02\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04SEND\x10\x01\x12\x11\n" +
+	"\rSEND_PICTURES\x10\x02\x12\x0e\n" +
+	"\n" +
+	"SEND_FILMS\x10\x03\x12\x0e\n" +
+	"\n" +
+	"SEND_VOICE\x10\x04\x12\x0e\n" +
+	"\n" +
+	"SEND_FILES\x10\x05\x12\x0e\n" +
+	"\n" +
+	"SEND_POLLS\x10\x06\x12\x0e\n" +
+	"\n" +
+	"SEND_LINKS\x10\a\x12\t\n" +
+	"\x05REACT\x10\b\x12\v\n" +
+	"\aCOMMENT\x10\t\x12\n" +
+	"\n" +
+	"\x06INVITE\x10\n" +
+	"\x12\a\n" +
+	"\x03PIN\x10\v\x12\x0f\n" +
+	"\vCHANGE_INFO\x10\f\x12\v\n" +
+	"\aAPPROVE\x10\r\x12\x13\n" +
+	"\x0fDELETE_MESSAGES\x10\x0e\x12\f\n" +
+	"\bRESTRICT\x10\x0f\x12\a\n" +
+	"\x03BAN\x10\x10\x12\v\n" +
+	"\aSEE_LOG\x10\x11\x12\x13\n" +
+	"\x0fCHANGE_SETTINGS\x10\x12\x12\x10\n" +
+	"\fMANAGE_ROLES\x10\x13\"\x8a\x01\n" +
+	"\n" +
+	"CustomRole\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
+	"\x06allows\x18\x03 \x03(\x0e2\x13.kith.v1.Right.KindR\x06allows\x12+\n" +
+	"\x06denies\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\"P\n" +
+	"\vRestriction\x12+\n" +
+	"\x06denies\x18\x01 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\x1b\n" +
+	"\rAccessChanged:\n" +
+	"\x92\xb5\x18\x06\b)\x10\x03\x18\x01\"\x19\n" +
 	"\vBecameLarge:\n" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xb1\x03\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xff\x03\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1163,14 +1631,16 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x05added\x18\b \x01(\bR\x05added\x12 \n" +
 	"\bexpelled\x18\t \x01(\bB\x04\xb0\xb5\x18\x01R\bexpelled\x12\x1f\n" +
 	"\badded_by\x18\n" +
-	" \x01(\rB\x04\xb0\xb5\x18\x01R\aaddedBy:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
+	" \x01(\rB\x04\xb0\xb5\x18\x01R\aaddedBy\x12\x14\n" +
+	"\x05roles\x18\v \x03(\rR\x05roles\x126\n" +
+	"\vrestriction\x18\f \x01(\v2\x14.kith.v1.RestrictionR\vrestriction:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
 	"\aPresent\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
 	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xc9\a\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe7\t\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1201,20 +1671,41 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
 	"\x06silent\x18\x16 \x01(\rR\x06silent\x12\x1b\n" +
 	"\twished_at\x18\x18 \x03(\x04R\bwishedAt\x12.\n" +
-	"\x13auto_delete_seconds\x18\x19 \x01(\rR\x11autoDeleteSeconds\"J\n" +
+	"\x13auto_delete_seconds\x18\x19 \x01(\rR\x11autoDeleteSeconds\x12)\n" +
+	"\x05roles\x18\x1a \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12\x14\n" +
+	"\x05under\x18\x1b \x01(\x04R\x05under\x12\x12\n" +
+	"\x04post\x18\x1c \x01(\x04R\x04post\x12@\n" +
+	"\n" +
+	"visibility\x18\x1d \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
+	"visibility\x12\x16\n" +
+	"\x06frozen\x18\x1e \x01(\bR\x06frozen\"k\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06DIRECT\x10\x01\x12\t\n" +
 	"\x05GROUP\x10\x02\x12\v\n" +
 	"\aCHANNEL\x10\x03\x12\b\n" +
-	"\x04PAGE\x10\x04:^\x9a\xb5\x18Z\b\x12\x1a<to know what the conversation is and what its members may do*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xa8\x01\n" +
+	"\x04PAGE\x10\x04\x12\t\n" +
+	"\x05TRIBE\x10\x05\x12\n" +
+	"\n" +
+	"\x06THREAD\x10\x06\x12\b\n" +
+	"\x04ROOM\x10\a\"L\n" +
+	"\n" +
+	"Visibility\x12\x1a\n" +
+	"\x16VISIBILITY_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06HIDDEN\x10\x01\x12\n" +
+	"\n" +
+	"\x06LISTED\x10\x02\x12\n" +
+	"\n" +
+	"\x06PUBLIC\x10\x03:^\x9a\xb5\x18Z\b\x12\x1a<to know what the conversation is and what its members may do*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xd9\x01\n" +
 	"\vPermissions\x12!\n" +
 	"\x04send\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04send\x12%\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x06invite\x12.\n" +
 	"\vchange_info\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\n" +
 	"changeInfo\x12\x1f\n" +
-	"\x03pin\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x03pin\"m\n" +
+	"\x03pin\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x03pin\x12/\n" +
+	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"m\n" +
 	"\x06Hidden:c\x9a\xb5\x18_\b\x13\x1a6to keep from a person what they deleted for themselves*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\x9b\x01\n" +
 	"\vHiddenCount\x12\x18\n" +
 	"\amembers\x18\x01 \x01(\rR\amembers\x12\x15\n" +
@@ -1255,42 +1746,55 @@ func file_actors_conversation_conversation_proto_rawDescGZIP() []byte {
 	return file_actors_conversation_conversation_proto_rawDescData
 }
 
-var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_actors_conversation_conversation_proto_goTypes = []any{
-	(Role)(0),              // 0: kith.v1.Role
-	(Side)(0),              // 1: kith.v1.Side
-	(JoinRule)(0),          // 2: kith.v1.JoinRule
-	(Conversation_Type)(0), // 3: kith.v1.Conversation.Type
-	(*BecameLarge)(nil),    // 4: kith.v1.BecameLarge
-	(*Interval)(nil),       // 5: kith.v1.Interval
-	(*Member)(nil),         // 6: kith.v1.Member
-	(*Present)(nil),        // 7: kith.v1.Present
-	(*Staff)(nil),          // 8: kith.v1.Staff
-	(*MemberNumber)(nil),   // 9: kith.v1.MemberNumber
-	(*Conversation)(nil),   // 10: kith.v1.Conversation
-	(*Permissions)(nil),    // 11: kith.v1.Permissions
-	(*Hidden)(nil),         // 12: kith.v1.Hidden
-	(*HiddenCount)(nil),    // 13: kith.v1.HiddenCount
-	(*Marked)(nil),         // 14: kith.v1.Marked
-	(*Expired)(nil),        // 15: kith.v1.Expired
-	(*HiddenLately)(nil),   // 16: kith.v1.HiddenLately
+	(Role)(0),                    // 0: kith.v1.Role
+	(Side)(0),                    // 1: kith.v1.Side
+	(JoinRule)(0),                // 2: kith.v1.JoinRule
+	(Right_Kind)(0),              // 3: kith.v1.Right.Kind
+	(Conversation_Type)(0),       // 4: kith.v1.Conversation.Type
+	(Conversation_Visibility)(0), // 5: kith.v1.Conversation.Visibility
+	(*Right)(nil),                // 6: kith.v1.Right
+	(*CustomRole)(nil),           // 7: kith.v1.CustomRole
+	(*Restriction)(nil),          // 8: kith.v1.Restriction
+	(*AccessChanged)(nil),        // 9: kith.v1.AccessChanged
+	(*BecameLarge)(nil),          // 10: kith.v1.BecameLarge
+	(*Interval)(nil),             // 11: kith.v1.Interval
+	(*Member)(nil),               // 12: kith.v1.Member
+	(*Present)(nil),              // 13: kith.v1.Present
+	(*Staff)(nil),                // 14: kith.v1.Staff
+	(*MemberNumber)(nil),         // 15: kith.v1.MemberNumber
+	(*Conversation)(nil),         // 16: kith.v1.Conversation
+	(*Permissions)(nil),          // 17: kith.v1.Permissions
+	(*Hidden)(nil),               // 18: kith.v1.Hidden
+	(*HiddenCount)(nil),          // 19: kith.v1.HiddenCount
+	(*Marked)(nil),               // 20: kith.v1.Marked
+	(*Expired)(nil),              // 21: kith.v1.Expired
+	(*HiddenLately)(nil),         // 22: kith.v1.HiddenLately
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.Member.role:type_name -> kith.v1.Role
-	5,  // 1: kith.v1.Member.readable:type_name -> kith.v1.Interval
-	3,  // 2: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
-	11, // 3: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
-	2,  // 4: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
-	0,  // 5: kith.v1.Permissions.send:type_name -> kith.v1.Role
-	0,  // 6: kith.v1.Permissions.invite:type_name -> kith.v1.Role
-	0,  // 7: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
-	0,  // 8: kith.v1.Permissions.pin:type_name -> kith.v1.Role
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	3,  // 0: kith.v1.CustomRole.allows:type_name -> kith.v1.Right.Kind
+	3,  // 1: kith.v1.CustomRole.denies:type_name -> kith.v1.Right.Kind
+	3,  // 2: kith.v1.Restriction.denies:type_name -> kith.v1.Right.Kind
+	0,  // 3: kith.v1.Member.role:type_name -> kith.v1.Role
+	11, // 4: kith.v1.Member.readable:type_name -> kith.v1.Interval
+	8,  // 5: kith.v1.Member.restriction:type_name -> kith.v1.Restriction
+	4,  // 6: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
+	17, // 7: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
+	2,  // 8: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
+	7,  // 9: kith.v1.Conversation.roles:type_name -> kith.v1.CustomRole
+	5,  // 10: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
+	0,  // 11: kith.v1.Permissions.send:type_name -> kith.v1.Role
+	0,  // 12: kith.v1.Permissions.invite:type_name -> kith.v1.Role
+	0,  // 13: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
+	0,  // 14: kith.v1.Permissions.pin:type_name -> kith.v1.Role
+	3,  // 15: kith.v1.Permissions.withheld:type_name -> kith.v1.Right.Kind
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_actors_conversation_conversation_proto_init() }
@@ -1304,8 +1808,8 @@ func file_actors_conversation_conversation_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_conversation_conversation_proto_rawDesc), len(file_actors_conversation_conversation_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   13,
+			NumEnums:      6,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1033,6 +1033,7 @@ type DialogInfo struct {
 	ProtectedByMe bool   `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // Only in a direct conversation: the member wants it to be protected.
 	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // The member is discreet here. Nobody else sees this.
 	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // Only of a page: user id of its owner. Show their name.
+	Under         uint64 `protobuf:"varint,12,opt,name=under,proto3" json:"under,omitempty"`                                       // Id of the tribe to which a group belongs; 0: none.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1142,6 +1143,13 @@ func (x *DialogInfo) GetPageOf() string {
 		return x.PageOf
 	}
 	return ""
+}
+
+func (x *DialogInfo) GetUnder() uint64 {
+	if x != nil {
+		return x.Under
+	}
+	return 0
 }
 
 // DialogState is the state of a conversation for one member.
@@ -1670,7 +1678,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05reset\x18\x05 \x01(\bR\x05reset\x12\x16\n" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
-	"\x02at\x18\b \x01(\x03R\x02at\"\xf6\x02\n" +
+	"\x02at\x18\b \x01(\x03R\x02at\"\x8c\x03\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1686,7 +1694,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x0fprotected_by_me\x18\t \x01(\bR\rprotectedByMe\x12\x1a\n" +
 	"\bdiscreet\x18\n" +
 	" \x01(\bR\bdiscreet\x12\x17\n" +
-	"\apage_of\x18\v \x01(\tR\x06pageOf\"\xef\x01\n" +
+	"\apage_of\x18\v \x01(\tR\x06pageOf\x12\x14\n" +
+	"\x05under\x18\f \x01(\x04R\x05under\"\xef\x01\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +

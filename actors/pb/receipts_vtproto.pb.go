@@ -383,6 +383,7 @@ func (m *DialogInfo) CloneVT() *DialogInfo {
 	r.ProtectedByMe = m.ProtectedByMe
 	r.Discreet = m.Discreet
 	r.PageOf = m.PageOf
+	r.Under = m.Under
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1446,6 +1447,11 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Under != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+		i--
+		dAtA[i] = 0x60
+	}
 	if len(m.PageOf) > 0 {
 		i -= len(m.PageOf)
 		copy(dAtA[i:], m.PageOf)
@@ -2297,6 +2303,9 @@ func (m *DialogInfo) SizeVT() (n int) {
 	l = len(m.PageOf)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Under != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Under))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4625,6 +4634,25 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PageOf = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+			}
+			m.Under = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Under |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -154,7 +154,7 @@ func (o *oracle) live(t *talk, seq uint64, edited *pb.MessageEdited) {
 // learn applies an event.
 func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
-	case *pb.GroupCreated:
+	case *pb.GroupCreated, *pb.TribeFounded:
 		t.group = true
 		t.join(e.By, e.Seq)
 	case *pb.PageOpened:

@@ -214,6 +214,7 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 	if s.state != connected {
 		return false
 	}
+	defer s.heedSignal(e, named)
 	if c := s.find(e.Ref); !named && s.quietAt(e.Ref) < 0 && (c == nil || c.stage != known || c.ending || c.doubted) {
 		return false
 	}
@@ -308,6 +309,9 @@ func (s *Session) heedOwn(e *entity.Event) {
 		s.heedJoined(entity.Conversation(s.caller.Tenant, body.ConversationId))
 	case *pb.DialogLeft:
 		s.heedLeft(entity.Conversation(s.caller.Tenant, body.ConversationId))
+		s.doubtWatched()
+	case *pb.PersonBlocked, *pb.FriendChanged:
+		s.doubtWatched()
 	}
 }
 

@@ -105,6 +105,7 @@ func (h *Hub) Published(e *entity.Event) {
 	}
 	if e.Ref.Kind == pb.Kind_USER {
 		h.oust(e)
+		h.doubtBlocked(e)
 	}
 	if notes(e) {
 		h.people.note(userKey{e.Ref.Tenant, e.Ref.ID})

@@ -50,7 +50,7 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	if err := requireChannel(tx); err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_ADMIN, "change the channel settings"); err != nil {
+	if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 		return nil, err
 	}
 	info := conversation.Info.Edit(tx)

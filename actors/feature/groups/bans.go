@@ -8,13 +8,13 @@ import (
 
 // A person who was removed is banned. They cannot join again until an admin invites them or
 // lifts the ban. A person who left by themselves is not banned.
-var bans = entity.TableBy[pb.BanKey]()
+
 
 func banKey(v entity.Viewer, user string) pb.BanKey {
 	return pb.BanKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }
 
-func banned(v entity.Viewer, user string) bool { return bans.Has(v, banKey(v, user)) }
+func banned(v entity.Viewer, user string) bool { return conversation.Bans.Has(v, banKey(v, user)) }
 
 // listBans returns the banned users in the order of their numbers. Only admins can call it.
 func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
@@ -22,7 +22,7 @@ func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_ADMIN, "see who is banned"); err != nil {
+	if err := conversation.RequireRight(v, me, pb.Right_BAN); err != nil {
 		return nil, err
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
@@ -30,7 +30,7 @@ func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 		return nil, err
 	}
 	resp, last := &pb.BansResponse{}, uint64(0)
-	for key, ban := range bans.ScanAfter(v, nil, pb.BanKey{User: after}) {
+	for key, ban := range conversation.Bans.ScanAfter(v, nil, pb.BanKey{User: after}) {
 		if len(resp.Users) == limit {
 			resp.Cursor = entity.Cursor(last)
 			break
@@ -46,14 +46,14 @@ func unban(tx *entity.Tx, req *pb.UnbanRequest) (*pb.UnbanResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_ADMIN, "lift a ban"); err != nil {
+	if err := conversation.RequireRight(tx, me, pb.Right_BAN); err != nil {
 		return nil, err
 	}
 	if !entity.ValidUserID(req.UserId) {
 		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
 	}
 	if banned(tx, req.UserId) { // There is no event, because only admins may see who is banned.
-		bans.Delete(tx, banKey(tx, req.UserId))
+		conversation.Bans.Delete(tx, banKey(tx, req.UserId))
 	}
 	return &pb.UnbanResponse{}, nil
 }

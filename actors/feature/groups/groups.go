@@ -140,12 +140,12 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		return nil, err
 	}
 	if req.Name != nil || req.Announcement != nil {
-		if err := conversation.RequireRole(me, old.Permissions.GetChangeInfo(), "change the name and the announcement"); err != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO); err != nil {
 			return nil, err
 		}
 	}
 	if req.Permissions != nil || req.HistoryHidden != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
-		if err := conversation.RequireRole(me, pb.Role_ADMIN, "change the "+conversation.Noun(old)+" settings"); err != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
 	}
@@ -192,10 +192,10 @@ func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	switch info := conversation.Of(v); info.GetType() {
-	case pb.Conversation_GROUP, pb.Conversation_CHANNEL:
+	switch info := conversation.Of(v); {
+	case conversation.Managed(info):
 		return info, me, nil
-	case pb.Conversation_PAGE:
+	case info.Type == pb.Conversation_PAGE:
 		return nil, nil, entity.Errorf(entity.Invalid, "this is the page of a person: use the methods of Pages")
 	default:
 		return nil, nil, entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")

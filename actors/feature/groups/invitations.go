@@ -69,7 +69,7 @@ func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
 
 func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	if banned(tx, user) {
-		bans.Delete(tx, banKey(tx, user))
+		conversation.Bans.Delete(tx, banKey(tx, user))
 	}
 	key := invitedKey(tx, user)
 	row := invitedPeople.Edit(tx, key)

@@ -20,7 +20,7 @@ func invite(tx *entity.Tx, req *pb.InviteRequest) (*pb.InviteResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	return admitAll(tx, req.UserIds, willing, me.Role >= pb.Role_ADMIN)
+	return admitAll(tx, req.UserIds, willing, conversation.Can(tx, me, pb.Right_BAN))
 }
 
 func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, error) {
@@ -41,14 +41,14 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 // requireInviter returns the caller's row. It returns an error if the caller may not invite
 // people here, or if via cannot be the conversation from which they know these people.
 func requireInviter(tx *entity.Tx, via uint64) (*pb.Member, error) {
-	info, me, err := require(tx)
+	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
 	if via >= 1<<entity.NumberBits || via == tx.Self().ID {
 		return nil, entity.Errorf(entity.Invalid, "via must be another conversation in which you are a member with them")
 	}
-	return me, conversation.RequireRole(me, info.Permissions.GetInvite(), "invite people")
+	return me, conversation.RequireRight(tx, me, pb.Right_INVITE)
 }
 
 // ask returns those of the given users whom the caller may add without an invitation. Each of
@@ -163,7 +163,7 @@ func admit(tx *entity.Tx, users ...string) error {
 	}
 	for _, user := range users {
 		if banned(tx, user) {
-			bans.Delete(tx, banKey(tx, user))
+			conversation.Bans.Delete(tx, banKey(tx, user))
 		}
 		endInvitation(tx, user)
 	}

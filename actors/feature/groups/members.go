@@ -72,7 +72,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_OWNER, "change the roles of members"); err != nil {
+	if err := conversation.RequireOwner(me, "change the roles of members"); err != nil {
 		return nil, err
 	}
 	them, err := find(tx, req.UserId)
@@ -197,7 +197,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_ADMIN, "remove people"); err != nil {
+	if err := conversation.RequireRight(tx, me, pb.Right_BAN); err != nil {
 		return nil, err
 	}
 	them, there := conversation.Member(tx, req.UserId)
@@ -219,7 +219,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return &pb.RemoveResponse{}, nil // Nothing changes.
 	}
 	conversation.Expel(tx, req.UserId)
-	bans.Put(tx, banKey(tx, req.UserId), &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli()})
+	conversation.Bans.Put(tx, banKey(tx, req.UserId), &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli()})
 	return &pb.RemoveResponse{}, nil
 }
 
@@ -254,7 +254,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRole(me, pb.Role_OWNER, "dissolve the "+conversation.Noun(info)); err != nil {
+	if err := conversation.RequireOwner(me, "dissolve the "+conversation.Noun(info)); err != nil {
 		return nil, err
 	}
 	disband(tx)

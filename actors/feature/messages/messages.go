@@ -152,7 +152,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		return within(tx, message, conversation.RevokeWindowDirect.Of(policy), "revoked")
 	}
 	switch {
-	case member.Role >= pb.Role_ADMIN:
+	case conversation.Can(tx, member, pb.Right_DELETE_MESSAGES):
 		return nil
 	case !author:
 		return entity.Errorf(entity.Denied, "only the author of a message and admins can revoke it")

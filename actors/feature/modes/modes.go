@@ -44,7 +44,7 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 	if info.Type == pb.Conversation_DIRECT {
 		conversation.Unwish(info, me.Number)
 	} else {
-		if err := conversation.RequireRole(me, pb.Role_ADMIN, "change the "+conversation.Noun(info)+" settings"); err != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
 		info.ProtectedBy = nil

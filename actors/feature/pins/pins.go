@@ -75,7 +75,7 @@ func requirePinner(tx *entity.Tx) (*pb.Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	return me, conversation.RequireRole(me, conversation.Of(tx).GetPermissions().GetPin(), "pin messages")
+	return me, conversation.RequireRight(tx, me, pb.Right_PIN)
 }
 
 // list reads the rows of all pins, because a conversation has few, but only the messages of

@@ -107,7 +107,7 @@ func requireAdmin(tx *entity.Tx) error {
 	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
 		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
 	}
-	return conversation.RequireRole(me, pb.Role_ADMIN, "change what is on the map")
+	return conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS)
 }
 
 // rounded never returns -0, which a row has in memory and loses on the disk.

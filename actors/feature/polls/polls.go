@@ -211,7 +211,7 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if !conversation.Wrote(tx, message) && me.Role < pb.Role_ADMIN {
+	if !conversation.Wrote(tx, message) && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
 		return nil, entity.Errorf(entity.Denied, "only its author and admins can close a poll")
 	}
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})

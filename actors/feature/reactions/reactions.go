@@ -48,7 +48,7 @@ var (
 )
 
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
-	me, err := conversation.RequireMember(tx)
+	me, err := conversation.Require(tx, pb.Right_REACT)
 	if err != nil {
 		return nil, err
 	}

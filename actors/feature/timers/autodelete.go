@@ -67,7 +67,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 		return nil, err
 	}
 	if conversation.Of(tx).Type != pb.Conversation_DIRECT {
-		if err := conversation.RequireRole(me, pb.Role_ADMIN, "set how long messages are kept"); err != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
 	}

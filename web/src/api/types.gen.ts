@@ -656,6 +656,8 @@ export interface Methods {
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled lists the scheduled messages of the caller. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
+  /** Create founds a tribe, whose owner is the caller. */
+  'Tribes.Create': [CreateTribeRequest, CreateTribeResponse];
   /**
    * Type sends the caller's current activity. Clients repeat it while the activity continues.
    * The caller needs the role in the permission `send`.
@@ -734,6 +736,7 @@ export type Command = Exclude<keyof Methods, Query>;
 
 /** The body of each type of event. */
 export interface Events {
+  AccessChanged: AccessChanged;
   BecameLarge: BecameLarge;
   AccessoriesChanged: AccessoriesChanged;
   ExportAsked: ExportAsked;
@@ -814,11 +817,13 @@ export interface Events {
   TermsAccepted: TermsAccepted;
   AutoDeleteChanged: AutoDeleteChanged;
   ScheduledChanged: ScheduledChanged;
+  TribeFounded: TribeFounded;
   Typed: Typed;
 }
 
 /** Signals are pushed and never stored. They may be lost. */
 export type Signal =
+  | 'AccessChanged'
   | 'ReadMoved'
   | 'DeliveredMoved'
   | 'EncountersChanged'
@@ -860,6 +865,7 @@ export type Event<T extends keyof Events = keyof Events> = {
   [K in T]: { type: K; body: Events[K] } & (K extends Signal ? Pushed : K extends 'Hole' ? Gap : Stored);
 }[T];
 
+/** A Role is the rank of a member. What they may do also depends on custom roles and restrictions: see Right. */
 export type Role =
   | 'ROLE_UNSPECIFIED'
   | 'MEMBER'
@@ -889,6 +895,43 @@ export type JoinRule =
   /** Also anybody who knows the id of the conversation. */
   | 'OPEN';
 
+export type RightKind =
+  | 'KIND_UNSPECIFIED'
+  /** Messages, or posts. The next six are of no use without it, except in comments. */
+  | 'SEND'
+  /** Also stickers. */
+  | 'SEND_PICTURES'
+  | 'SEND_FILMS'
+  | 'SEND_VOICE'
+  | 'SEND_FILES'
+  | 'SEND_POLLS'
+  | 'SEND_LINKS'
+  | 'REACT'
+  /** On posts. */
+  | 'COMMENT'
+  | 'INVITE'
+  | 'PIN'
+  /** The name and the announcement. */
+  | 'CHANGE_INFO'
+  /**
+   * Admins have the following rights by their rank.
+   * Decide about requests to join.
+   */
+  | 'APPROVE'
+  /** Of others. In a tribe: also posts and comments, and handle reports. */
+  | 'DELETE_MESSAGES'
+  | 'RESTRICT'
+  | 'BAN'
+  | 'SEE_LOG'
+  | 'CHANGE_SETTINGS'
+  | 'MANAGE_ROLES';
+
+/**
+ * AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
+ * event that ends its log. The server checks their subscriptions again, and ends those that are over.
+ */
+export type AccessChanged = Record<string, never>;
+
 /**
  * BecameLarge is the last event that all members get without a subscription: the conversation has so
  * many of them now that its events are only sent to subscribers.
@@ -901,7 +944,23 @@ export type ConversationType =
   | 'GROUP'
   | 'CHANNEL'
   /** Of a person: only they write, and others follow them. */
-  | 'PAGE';
+  | 'PAGE'
+  /** Its messages are posts. */
+  | 'TRIBE'
+  /** The comments on a post. */
+  | 'THREAD'
+  /** Its messages are signals. */
+  | 'ROOM';
+
+/** Visibility says what people who are not members see of a tribe. */
+export type ConversationVisibility =
+  | 'VISIBILITY_UNSPECIFIED'
+  /** Nothing, unless they have an invitation. */
+  | 'HIDDEN'
+  /** What the tribe is about, but no posts. */
+  | 'LISTED'
+  /** Also the posts that their authors have made public. */
+  | 'PUBLIC';
 
 /**
  * Permissions contains the lowest role that may perform each action. In a change,
@@ -916,6 +975,8 @@ export interface Permissions {
   change_info?: Role;
   /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
   pin?: Role;
+  /** Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them. */
+  withheld?: RightKind[];
 }
 
 export interface PairAccessoryRequest {
@@ -2270,6 +2331,8 @@ export interface DialogInfo {
   discreet?: boolean;
   /** Only of a page: user id of its owner. Show their name. */
   page_of?: string;
+  /** Id of the tribe to which a group belongs; 0: none. */
+  under?: number;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -4912,6 +4975,22 @@ export interface AutoDeleteChanged {
  * They get them again with Scheduled.
  */
 export type ScheduledChanged = Record<string, never>;
+
+/** CreateTribeRequest must have a request_id: the id of the tribe is computed from it. */
+export interface CreateTribeRequest {
+  request_id: string;
+  name?: string;
+  visibility?: ConversationVisibility;
+}
+
+export interface CreateTribeResponse {
+  conversation_id?: number;
+}
+
+/** TribeFounded is the first event of a tribe. */
+export interface TribeFounded {
+  name?: string;
+}
 
 export type Activity =
   /** Typing. */

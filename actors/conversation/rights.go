@@ -1,0 +1,191 @@
+package conversation
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// What a member may do is decided here and nowhere else. Their rank (member, admin or owner) and their
+// custom roles give them rights. Custom roles, restrictions and the tribe above take rights away, and a denial
+// always wins. Nothing is denied to the owner, except by the tribe above.
+
+// Rights is a set of rights. Rows and replies have lists instead, which people can read.
+type Rights uint64
+
+const (
+	// everyday has the rights that every member has, unless they are taken away.
+	everyday Rights = 1<<pb.Right_SEND_PICTURES | 1<<pb.Right_SEND_FILMS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
+		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT
+	// Moderating has the rights over other members and over the conversation. Admins have them by their rank.
+	Moderating Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
+		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
+)
+
+// acts complete the sentence "you cannot …".
+var acts = [...]string{
+	pb.Right_SEND:            "send messages here",
+	pb.Right_SEND_PICTURES:   "send pictures here",
+	pb.Right_SEND_FILMS:      "send films here",
+	pb.Right_SEND_VOICE:      "send voice messages here",
+	pb.Right_SEND_FILES:      "send files here",
+	pb.Right_SEND_POLLS:      "create polls here",
+	pb.Right_SEND_LINKS:      "send links here",
+	pb.Right_REACT:           "react to messages here",
+	pb.Right_COMMENT:         "write comments here",
+	pb.Right_INVITE:          "invite people",
+	pb.Right_PIN:             "pin messages",
+	pb.Right_CHANGE_INFO:     "change the name and the announcement",
+	pb.Right_APPROVE:         "decide who may join",
+	pb.Right_DELETE_MESSAGES: "delete the messages of others",
+	pb.Right_RESTRICT:        "restrict people",
+	pb.Right_BAN:             "remove people",
+	pb.Right_SEE_LOG:         "see the admin log",
+	pb.Right_CHANGE_SETTINGS: "change the settings",
+	pb.Right_MANAGE_ROLES:    "manage roles",
+}
+
+// SetOf returns the rights in a list. It ignores those that this server does not know.
+func SetOf(list ...pb.Right_Kind) (set Rights) {
+	for _, right := range list {
+		if right > 0 && int(right) < len(acts) {
+			set |= 1 << right
+		}
+	}
+	return set
+}
+
+// Has reports whether a right is in the set.
+func (r Rights) Has(right pb.Right_Kind) bool { return r&(1<<right) != 0 }
+
+// List returns the rights in the order of their numbers.
+func (r Rights) List() (list []pb.Right_Kind) {
+	for right := range pb.Right_Kind(len(acts)) {
+		if r.Has(right) {
+			list = append(list, right)
+		}
+	}
+	return list
+}
+
+// Can reports whether a member has a right now. Under a tribe it asks the tribe.
+func Can(v entity.Viewer, m *pb.Member, right pb.Right_Kind) bool { return RightsOf(v, m).Has(right) }
+
+// Require returns the caller's member row, or an error if they are not a member or lack a right.
+func Require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
+	me, err := RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	return me, RequireRight(v, me, right)
+}
+
+// RequireRight returns an error that says why a member lacks a right, if they do.
+func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
+	if Can(v, m, right) {
+		return nil
+	}
+	switch info := Of(v); {
+	case info.GetFrozen():
+		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", acts[right])
+	case restricted(v, m).Has(right):
+		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", acts[right])
+	case Denied(v, m).Has(right):
+		return entity.Errorf(entity.Denied, "your role does not let you %s", acts[right])
+	case granted(info, m).Has(right):
+		return entity.Errorf(entity.Denied, "the tribe does not let you %s", acts[right])
+	case !ofRank(info, pb.Role_ADMIN).Has(right):
+		return entity.Errorf(entity.Denied, "only the owner can %s", acts[right])
+	}
+	return entity.Errorf(entity.Denied, "only admins can %s", acts[right])
+}
+
+// RequireOwner returns an error unless a member is the owner. act completes the sentence "only the owner can …".
+func RequireOwner(m *pb.Member, act string) error {
+	if m.Role != pb.Role_OWNER {
+		return entity.Errorf(entity.Denied, "only the owner can %s", act)
+	}
+	return nil
+}
+
+// RightsOf returns all that a member may do now. A former member may do nothing.
+func RightsOf(v entity.Viewer, m *pb.Member) Rights {
+	info := Of(v)
+	if !present(m) {
+		return 0
+	}
+	rights := granted(info, m) &^ denied(v, info, m)
+	if info.Under != 0 && m.UserId != "" {
+		rights &^= deniedAbove(v, m)
+	}
+	return rights
+}
+
+// Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
+func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
+
+func granted(info *pb.Conversation, m *pb.Member) Rights {
+	rights := ofRank(info, m.GetRole())
+	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // What a subscriber did would show them.
+		return rights
+	}
+	for _, role := range info.Roles {
+		if slices.Contains(m.Roles, role.Id) {
+			rights |= SetOf(role.Allows...)
+		}
+	}
+	return rights
+}
+
+func ofRank(info *pb.Conversation, rank pb.Role) Rights {
+	p, rights := info.GetPermissions(), everyday
+	if rank >= pb.Role_ADMIN {
+		rights |= Moderating
+	} else {
+		rights &^= SetOf(p.GetWithheld()...)
+	}
+	for _, one := range [...]struct {
+		right pb.Right_Kind
+		least pb.Role
+	}{{pb.Right_SEND, p.GetSend()}, {pb.Right_INVITE, p.GetInvite()}, {pb.Right_CHANGE_INFO, p.GetChangeInfo()}, {pb.Right_PIN, p.GetPin()}} {
+		if rank >= one.least {
+			rights |= 1 << one.right
+		}
+	}
+	return rights
+}
+
+func denied(v entity.Viewer, info *pb.Conversation, m *pb.Member) (rights Rights) {
+	if info.GetFrozen() {
+		rights = ^Moderating
+	}
+	if m.GetRole() == pb.Role_OWNER {
+		return rights
+	}
+	if len(m.GetRoles()) > 0 {
+		for _, role := range info.Roles {
+			if slices.Contains(m.Roles, role.Id) {
+				rights |= SetOf(role.Denies...)
+			}
+		}
+	}
+	return rights | restricted(v, m)
+}
+
+func restricted(v entity.Viewer, m *pb.Member) Rights {
+	r := m.GetRestriction()
+	if r == nil || r.Until != 0 && r.Until <= v.Now().UnixMilli() {
+		return 0
+	}
+	return SetOf(r.Denies...)
+}
+
+// deniedAbove returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
+func deniedAbove(v entity.Viewer, m *pb.Member) Rights {
+	above, err := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: m.UserId})
+	if err != nil || above.Role == pb.Role_ROLE_UNSPECIFIED {
+		return ^Rights(0)
+	}
+	return SetOf(above.Denied...)
+}
