@@ -17,7 +17,9 @@ var (
 	Admins  = entity.TableBy[pb.StaffKey]()   // current admins, and the owner
 	Numbers = entity.TableBy[pb.MemberNumberKey]()
 
-	Bans = entity.TableBy[pb.BanKey]() // The feature groups writes it.
+	// The feature groups writes these.
+	Bans       = entity.TableBy[pb.BanKey]()
+	Attributes = entity.TableBy[pb.MemberAttributesKey]()
 
 	Hidden       = entity.TableBy[pb.HiddenKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()

@@ -60,7 +60,8 @@ func Deserted(tx *entity.Tx) bool {
 		return false
 	}
 	info := Info.Edit(tx)
-	info.Name, info.Announcement = "", ""
+	info.Name, info.Announcement, info.Roles = "", "", nil
+	ClearAdminLog(tx)
 	Info.Put(tx, info)
 	return true
 }

@@ -14,13 +14,28 @@ import (
 // thousand joins would fill the log. Enter then returns the seq of the last event, which is
 // BecameLarge if these members have made it so.
 func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
+	return enter(tx, said, role, pb.Admission_HOW_UNSPECIFIED, users)
+}
+
+// Admit is Enter for ordinary members of a conversation with admins. Their rows and the admin log say how they have come.
+func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, users ...string) error {
+	if !HidesMembers(tx) {
+		for _, user := range users {
+			Audit(tx, &pb.AdminAct{What: pb.AdminAct_JOINED, UserId: user, How: how})
+		}
+	}
+	_, err := enter(tx, said, pb.Role_MEMBER, how, users)
+	return err
+}
+
+func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, users []string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins)
 	if info.HistoryHidden {
 		from = tx.Head().Seq + 1 // The seq of said.
 	}
 	for _, user := range users {
-		if err := seat(tx, info, user, role, from); err != nil {
+		if err := seat(tx, info, user, role, how, from); err != nil {
 			return 0, err
 		}
 	}
@@ -75,14 +90,14 @@ func Seatable(tx *entity.Tx, user string) error {
 }
 
 // seat writes the rows of a new or returning member, who may read from a seq on.
-func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, from uint64) error {
+func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how pb.Admission_How, from uint64) error {
 	if err := Seatable(tx, user); err != nil {
 		return err
 	}
 	key, m := enroll(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
-	m.JoinedOrdinal, m.Expelled = tx.Head().Ordinal, false
-	m.Added = Managed(info) && user != tx.Caller().User && tx.Caller().Key() == ""
+	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how
+	m.Added = how == pb.Admission_ADDED && tx.Caller().Key() == ""
 	if m.AddedBy = 0; m.Added {
 		by, _ := Member(tx, tx.Caller().User)
 		m.AddedBy = by.GetNumber()
@@ -136,6 +151,11 @@ func open(readable []*pb.Interval, from uint64) []*pb.Interval {
 // read, also in a large conversation. Their dialogs are updated by a tell.
 func Exit(tx *entity.Tx, said entity.Message, user string) {
 	key := memberKey(tx, user)
+	if _, removed := said.(*pb.MemberRemoved); removed && !Bans.Has(tx, pb.BanKey(key)) {
+		Audit(tx, &pb.AdminAct{What: pb.AdminAct_REMOVED, UserId: user})
+	} else if !removed && !HidesMembers(tx) {
+		Audit(tx, &pb.AdminAct{What: pb.AdminAct_LEFT, UserId: user})
+	}
 	seq := tx.EmitLast(said, key.User)
 	info := Info.Edit(tx)
 	unseat(tx, info, key, seq)
@@ -155,7 +175,11 @@ func Expel(tx *entity.Tx, user string) {
 // unseat updates the rows of a member who has left with the event at seq.
 func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
+	lapse(info, m)
 	closeAt(m, seq)
+	if card := (pb.MemberAttributesKey{Member: m.Number}); Attributes.Has(tx, card) {
+		Attributes.Delete(tx, card)
+	}
 	putMember(tx, key, m)
 	Present.Delete(tx, pb.PresentKey(key))
 	info.Members--
@@ -164,13 +188,14 @@ func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) 
 
 // closeAt changes a member's row to that of a former member.
 func closeAt(m *pb.Member, seq uint64) {
-	m.Role, m.Roles = pb.Role_ROLE_UNSPECIFIED, nil
+	m.Role, m.Roles, m.Title = pb.Role_ROLE_UNSPECIFIED, nil, ""
 	m.Readable[len(m.Readable)-1].Through = seq
 }
 
 // Dissolve emits said and ends the conversation: from then on nobody receives events,
 // writes or joins. ClosePage then updates the rows of the members, page by page.
 func Dissolve(tx *entity.Tx, said entity.Message) {
+	ClearAdminLog(tx)
 	seq := tx.EmitLast(said, entity.Everybody)
 	info := Info.Edit(tx)
 	info.DissolvedAt = seq

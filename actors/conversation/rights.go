@@ -95,10 +95,18 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 		return entity.Errorf(entity.Denied, "your role does not let you %s", acts[right])
 	case granted(info, m).Has(right):
 		return entity.Errorf(entity.Denied, "the tribe does not let you %s", acts[right])
-	case !ofRank(info, pb.Role_ADMIN).Has(right):
+	case !ofRank(info.GetPermissions(), pb.Role_ADMIN).Has(right):
 		return entity.Errorf(entity.Denied, "only the owner can %s", acts[right])
 	}
 	return entity.Errorf(entity.Denied, "only admins can %s", acts[right])
+}
+
+// RequireUndenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
+func RequireUndenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
+	if Denied(v, m).Has(right) || Of(v).GetUnder() != 0 && m.UserId != "" && deniedAbove(v, m).Has(right) {
+		return RequireRight(v, m, right)
+	}
+	return nil
 }
 
 // RequireOwner returns an error unless a member is the owner. act completes the sentence "only the owner can …".
@@ -122,11 +130,19 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	return rights
 }
 
+// RightsHere is RightsOf without what a tribe above takes away. It asks nobody.
+func RightsHere(v entity.Viewer, m *pb.Member) Rights {
+	if !present(m) {
+		return 0
+	}
+	return granted(Of(v), m) &^ Denied(v, m)
+}
+
 // Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
 func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
 
 func granted(info *pb.Conversation, m *pb.Member) Rights {
-	rights := ofRank(info, m.GetRole())
+	rights := ofRank(info.GetPermissions(), m.GetRole())
 	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // What a subscriber did would show them.
 		return rights
 	}
@@ -138,8 +154,8 @@ func granted(info *pb.Conversation, m *pb.Member) Rights {
 	return rights
 }
 
-func ofRank(info *pb.Conversation, rank pb.Role) Rights {
-	p, rights := info.GetPermissions(), everyday
+func ofRank(p *pb.Permissions, rank pb.Role) Rights {
+	rights := everyday
 	if rank >= pb.Role_ADMIN {
 		rights |= Moderating
 	} else {
@@ -163,9 +179,9 @@ func denied(v entity.Viewer, info *pb.Conversation, m *pb.Member) (rights Rights
 	if m.GetRole() == pb.Role_OWNER {
 		return rights
 	}
-	if len(m.GetRoles()) > 0 {
+	if len(m.GetRoles())+len(m.GetLapsedRoles()) > 0 {
 		for _, role := range info.Roles {
-			if slices.Contains(m.Roles, role.Id) {
+			if Has(m, role.Id) {
 				rights |= SetOf(role.Denies...)
 			}
 		}

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -38,6 +39,9 @@ func Permit(p, change *pb.Permissions) {
 			*set.to = *set.from
 		}
 	}
+	if len(change.Withheld) > 0 {
+		p.Withheld = slices.Compact(slices.Sorted(slices.Values(change.Withheld)))
+	}
 }
 
 // Validate checks the settings of a group or a channel.
@@ -58,6 +62,8 @@ func Validate(p *entity.Policy, info *pb.Conversation) error {
 		return entity.Errorf(entity.Invalid, "there is no join rule %d", info.JoinRule)
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:
 		return entity.Errorf(entity.Invalid, "only admins may post in a channel")
+	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return SetOf(r)&everyday == 0 }):
+		return entity.Errorf(entity.Invalid, "only the rights from SEND_PICTURES to COMMENT can be withheld")
 	}
 	for _, r := range []pb.Role{info.Permissions.Send, info.Permissions.Invite, info.Permissions.ChangeInfo, info.Permissions.Pin} {
 		if pb.Role_name[int32(r)] == "" {

@@ -38,7 +38,15 @@ func (d *Due) indexKey() []byte {
 // The command may run early: after a clock that was ahead was corrected, every timer runs
 // once, because it may have been set by that clock. If the time matters, the command must
 // check tx.Now() and set the timer again.
-func (tx *Tx) TellAt(key Key, when time.Time, req Message) {
+func (tx *Tx) TellAt(key Key, when time.Time, req Message) { tx.tellAt(key, when, req, tx.caller) }
+
+// TellAtUnsigned is TellAt for a command that needs no caller. The timer names nobody, so any Step can set it, also
+// a late tell of somebody who was erased.
+func (tx *Tx) TellAtUnsigned(key Key, when time.Time, req Message) {
+	tx.tellAt(key, when, req, Caller{})
+}
+
+func (tx *Tx) tellAt(key Key, when time.Time, req Message, by Caller) {
 	m := tx.method(req)
 	if m == nil || m.ReadOnly() || m.On != tx.ref.Kind {
 		panic(fmt.Sprintf("entity: %s cannot be a timer of %s", req.ProtoReflect().Descriptor().Name(), tx.ref))
@@ -48,7 +56,7 @@ func (tx *Tx) TellAt(key Key, when time.Time, req Message) {
 		panic(fault{err})
 	}
 	tx.setTimer(pb.TimerKey{Method: m.Name, Name: string(key)}, &pb.Timer{
-		At: max(1, when.UnixMilli()), User: tx.caller.User, UserNumber: tx.caller.Number, Device: tx.caller.Device, Request: body,
+		At: max(1, when.UnixMilli()), User: by.User, UserNumber: by.Number, Device: by.Device, Request: body,
 	})
 }
 

@@ -43,6 +43,9 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 	if said.Peer != "" || said.PageOf != "" || by.User == "" || by.Ref() == tx.Self() || by.Key() != "" {
 		return nil
 	}
+	if ownRequests.Has(tx, pb.OwnJoinRequestKey{Conversation: said.ConversationId}) {
+		return nil // They have asked for it.
+	}
 	key := pb.AdderKey{User: by.Number}
 	row := adders.Edit(tx, key)
 	row.ConversationIds = append(row.ConversationIds[max(0, len(row.ConversationIds)+1-maxRemembered):], said.ConversationId)

@@ -1,14 +1,15 @@
 package groups
 
 import (
+	"time"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
 // A person who was removed is banned. They cannot join again until an admin invites them or
-// lifts the ban. A person who left by themselves is not banned.
-
+// lifts the ban, or its time is over. A person who left by themselves is not banned.
 
 func banKey(v entity.Viewer, user string) pb.BanKey {
 	return pb.BanKey{User: entity.UserNumber(v.Self().Tenant, user)}
@@ -16,13 +17,78 @@ func banKey(v entity.Viewer, user string) pb.BanKey {
 
 func banned(v entity.Viewer, user string) bool { return conversation.Bans.Has(v, banKey(v, user)) }
 
-// listBans returns the banned users in the order of their numbers. Only admins can call it.
-func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
-	_, me, err := require(v)
+func requireUnbanned(v entity.Viewer) error {
+	switch ban, ok := conversation.Bans.Get(v, banKey(v, v.Caller().User)); {
+	case !ok:
+		return nil
+	case ban.Until != 0:
+		return entity.Errorf(entity.Denied, "an admin has removed you until %s", time.UnixMilli(ban.Until).UTC().Format(time.RFC3339))
+	}
+	return entity.Errorf(entity.Denied, "an admin has removed you; only an admin can invite you again")
+}
+
+// remove removes a person and bans them. Somebody who has already left can be banned, too: otherwise, people could avoid a
+// ban by leaving first. So can somebody who has asked to join. A ban alone has no event, because only admins may see who is banned.
+func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
+	me, err := requireRight(tx, pb.Right_BAN)
+	if err == nil && req.DeleteMessages {
+		err = conversation.RequireRight(tx, me, pb.Right_DELETE_MESSAGES)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireRight(v, me, pb.Right_BAN); err != nil {
+	them, there := conversation.Member(tx, req.UserId)
+	old, _ := conversation.Bans.Get(tx, banKey(tx, req.UserId))
+	known := endRequest(tx, req.UserId) || them != nil || old != nil && old.UserId == req.UserId
+	switch invited := endInvitation(tx, req.UserId); {
+	case !known && invited:
+		return &pb.RemoveResponse{}, nil
+	case !known:
+		return nil, nobody(tx)
+	case req.UserId == me.UserId:
+		return nil, entity.Errorf(entity.Invalid, "you cannot remove yourself; use Groups.Leave")
+	case them.GetRole() == pb.Role_OWNER && tx.Caller().IsTenant():
+		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
+	case !conversation.Outranks(tx, me, them):
+		return nil, notOver(me, them, "remove")
+	}
+	if until := endOfSanction(tx, req.Until); old == nil || old.Until != until {
+		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})
+	}
+	if there {
+		conversation.Exit(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
+		reviewInvitations(tx, them)
+	} else if old == nil { // They may be reading what is public.
+		tx.SignalUnsigned([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
+	}
+	conversation.Expel(tx, req.UserId)
+	if req.DeleteMessages && them != nil {
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALL_DELETED, UserId: req.UserId})
+		tx.Continue(&pb.ForgetMessagesRequest{Member: them.Number, From: them.Readable[0].From, Through: tx.Head().Seq})
+	}
+	return &pb.RemoveResponse{}, nil
+}
+
+func ban(tx *entity.Tx, row *pb.Ban) {
+	key := banKey(tx, row.UserId)
+	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_BANNED, UserId: row.UserId, Until: row.Until})
+	conversation.Bans.Put(tx, key, row)
+	timeSanctions(tx, key)
+}
+
+// liftBan has no event, because only admins may see who is banned.
+func liftBan(tx *entity.Tx, user string) {
+	key := banKey(tx, user)
+	if row, ok := conversation.Bans.Get(tx, key); ok {
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_UNBANNED, UserId: row.UserId})
+		conversation.Bans.Delete(tx, key)
+		timeSanctions(tx, key)
+	}
+}
+
+// listBans returns the banned users in the order of their numbers.
+func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
+	if _, err := requireRight(v, pb.Right_BAN); err != nil {
 		return nil, err
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
@@ -36,24 +102,18 @@ func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 			break
 		}
 		last = key.User
-		resp.Users = append(resp.Users, &pb.BannedUser{UserId: ban.UserId, By: conversation.Name(v, ban.By), At: ban.At})
+		resp.Users = append(resp.Users, &pb.BannedUser{UserId: ban.UserId, By: conversation.Name(v, ban.By), At: ban.At, Until: ban.Until})
 	}
 	return resp, nil
 }
 
 func unban(tx *entity.Tx, req *pb.UnbanRequest) (*pb.UnbanResponse, error) {
-	_, me, err := require(tx)
-	if err != nil {
-		return nil, err
-	}
-	if err := conversation.RequireRight(tx, me, pb.Right_BAN); err != nil {
+	if _, err := requireRight(tx, pb.Right_BAN); err != nil {
 		return nil, err
 	}
 	if !entity.ValidUserID(req.UserId) {
 		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
 	}
-	if banned(tx, req.UserId) { // There is no event, because only admins may see who is banned.
-		conversation.Bans.Delete(tx, banKey(tx, req.UserId))
-	}
+	liftBan(tx, req.UserId)
 	return &pb.UnbanResponse{}, nil
 }

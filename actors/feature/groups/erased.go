@@ -20,6 +20,9 @@ const heirsAsked = 20
 // is dissolved.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
+	if conversation.Managed(info) {
+		tx.CancelTold(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
+	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {
 		return nil
@@ -28,6 +31,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	goesOn := bequeath(tx, erased)
 	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
 		// Posts may have no author, and nobody is left who could revoke them.
+		conversation.ClearAdminLog(tx)
 		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	}
 	if !goesOn {

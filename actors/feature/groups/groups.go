@@ -3,7 +3,9 @@
 //
 // groups.go creates groups and changes their settings, joining.go lets people in, invitations.go
 // asks those who decide for themselves, members.go lists people, changes their roles and removes
-// them, bans.go keeps the bans, and minors.go takes back what a wrong age has allowed.
+// them, bans.go keeps the bans, and minors.go takes back what a wrong age has allowed. roles.go has custom roles,
+// cards.go titles and attributes, restrictions.go what ends after a time, requests.go and links.go two more ways in,
+// and log.go the admin log.
 package groups
 
 import (
@@ -53,8 +55,44 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(dissolve),
 	entity.Command(dissolvePage),
 	entity.Before(forgotten),
+
+	entity.Command(createRole),
+	entity.Command(changeRole),
+	entity.Command(deleteRole),
+	entity.Command(assignRoles),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+	entity.Query(getMembers),
+	entity.Command(setTitle),
+	entity.Command(setAttributes),
+	entity.Command(restrict),
+	entity.Command(sanctionEnds),
+	entity.After(sent),
+	entity.After(edited),
+
+	entity.Command(askToJoin),
+	entity.Command(withdrawRequest),
+	entity.Query(listRequests),
+	entity.Command(decide),
+	entity.Command(endRequests),
+	entity.Command(noteRequest),
+	entity.Query(listOwnRequests),
+	entity.Command(createLink),
+	entity.Query(listLinks),
+	entity.Command(revokeLink),
+
+	entity.Query(adminLog),
+	entity.Command(purgeLog),
+	entity.After(audited[*pb.Pinned]),
+	entity.After(audited[*pb.Unpinned]),
+	entity.After(audited[*pb.ProtectionChanged]),
+	entity.After(audited[*pb.ChannelChanged]),
+	entity.After(audited[*pb.AutoDeleteChanged]),
 }, Trial: entity.Trial{
-	Values: map[string][]string{"join_rule": {"OPEN", "OPEN", "INVITED"}}, // Most groups are open, so that others join them.
+	Values: map[string][]string{
+		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Most groups are open, so that others join them.
+		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
+		"max_uses": {"0", "1"}, "withheld": {"SEND_PICTURES", "REACT"},
+	},
 }}
 
 // The maximum numbers of people. Neither the time of a Step nor the memory depends on the
@@ -114,23 +152,35 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &pb.GetGroupResponse{
+	resp := &pb.GetGroupResponse{
 		ConversationId: req.ConversationId, Name: info.Name, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
 		Type: info.Type, Signatures: info.Signatures, Large: info.Large,
-	}, nil
+		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsKept(v).Milliseconds(),
+	}
+	for _, role := range info.Roles {
+		resp.Roles = append(resp.Roles, role.CloneVT())
+	}
+	rights := conversation.RightsOf(v, me)
+	if resp.Rights = rights.List(); rights.Has(pb.Right_APPROVE) {
+		open, _ := countRequests(v, requestsAtOnce)
+		resp.Requests = uint32(open)
+	}
+	return resp, nil
 }
 
-// face returns what an open conversation shows to people who may join it.
+// face returns what a conversation shows to people who may join it, or may ask to.
 func face(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
-	if err := requireOpen(v); err != nil {
+	way, err := wayIn(v, req.Link)
+	if err != nil {
 		return nil, err
 	}
 	info := conversation.Of(v)
 	return &pb.GetGroupResponse{
 		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Announcement: info.Announcement,
 		Members: info.Members, JoinRule: info.JoinRule,
+		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)),
 	}, nil
 }
 
@@ -144,7 +194,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 			return nil, err
 		}
 	}
-	if req.Permissions != nil || req.HistoryHidden != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
+	if req.Permissions != nil || req.WithholdNothing || req.HistoryHidden != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
@@ -157,10 +207,15 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return nil, err
 	}
+	if err := conversation.RequirePermitter(tx, me, info.Permissions); err != nil {
+		return nil, err
+	}
 	if proto.Equal(old, info) {
 		return &pb.ChangeGroupResponse{}, nil // Nothing changes, so there is no event.
 	}
+	auditSettings(tx, old, info)
 	conversation.Info.Put(tx, info)
+	reviewLinks(tx)
 	tx.Emit(&pb.GroupChanged{
 		Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(),
 		HistoryHidden: info.HistoryHidden, JoinRule: info.JoinRule,
@@ -182,7 +237,19 @@ func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	if req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		info.JoinRule = req.JoinRule
 	}
+	if req.WithholdNothing {
+		info.Permissions.Withheld = nil
+	}
 	conversation.Permit(info.Permissions, req.Permissions)
+}
+
+// requireRight returns the caller's row, or an error if they lack a right in a conversation that has admins.
+func requireRight(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
+	_, me, err := require(v)
+	if err != nil {
+		return nil, err
+	}
+	return me, conversation.RequireRight(v, me, right)
 }
 
 // require returns the group or channel and the caller's row in it. It returns an error if the

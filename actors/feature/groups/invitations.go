@@ -68,9 +68,7 @@ func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
 }
 
 func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
-	if banned(tx, user) {
-		conversation.Bans.Delete(tx, banKey(tx, user))
-	}
+	liftBan(tx, user)
 	key := invitedKey(tx, user)
 	row := invitedPeople.Edit(tx, key)
 	if slices.Contains(row.Declined, by.Number) || len(row.Declined) >= maxInviters {
@@ -126,8 +124,15 @@ func anyIsMember(v entity.Viewer, numbers []uint32) bool {
 	})
 }
 
-// reviewInvitations is for a Step in which somebody ceases to be a member. With an owner, all may do.
+// reviewInvitations is for a Step in which somebody ceases to be a member. It also ends their links. With an owner, all may do.
 func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
+	reviewLinks(tx)
+	if leaving.Role == pb.Role_OWNER { // It may have ended with them.
+		for range applicants.Scan(tx, nil) {
+			tx.Continue(&pb.EndJoinRequestsRequest{})
+			break
+		}
+	}
 	for _, row := range invitedPeople.Scan(tx, nil) {
 		if leaving.Role == pb.Role_OWNER || row.By == leaving.Number || slices.Contains(row.Earlier, leaving.Number) {
 			tx.Continue(&pb.VoidInvitationsRequest{})

@@ -104,7 +104,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "the subscribers of a channel do not know each other: invite people whom you know from another conversation")
 	case conversation.Of(v).Type == pb.Conversation_DIRECT:
 		return nil, entity.Errorf(entity.Invalid, "invite the other person in a direct conversation by their user id")
-	case me.Role < pb.Role_ADMIN && int(conversation.Of(v).Members) > most:
+	case int(conversation.Of(v).Members) > most && !conversation.Can(v, me, pb.Right_APPROVE):
 		return nil, entity.Errorf(entity.Denied, "only admins can invite all members of a conversation with more than %d people", most)
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, uint32(conversation.MaxInvites.Of(v)))
@@ -152,19 +152,17 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 	if err := sendInvitations(tx, asked, me); err != nil || len(fresh) == 0 {
 		return resp, err
 	}
-	return resp, admit(tx, fresh...)
+	return resp, admit(tx, way{how: pb.Admission_ADDED}, fresh...)
 }
 
-// admit lets people in, lifts their bans and ends their invitations. In a channel there is no event, because
+// admit is the end of all ways in. It lifts bans, and ends invitations and requests. In a channel there is no event, because
 // subscribers may not see who else subscribes.
-func admit(tx *entity.Tx, users ...string) error {
+func admit(tx *entity.Tx, w way, users ...string) error {
 	if err := requireRoom(tx, len(users)); err != nil {
 		return err
 	}
 	for _, user := range users {
-		if banned(tx, user) {
-			conversation.Bans.Delete(tx, banKey(tx, user))
-		}
+		liftBan(tx, user)
 		endInvitation(tx, user)
 	}
 	var said entity.Message
@@ -175,8 +173,16 @@ func admit(tx *entity.Tx, users ...string) error {
 	default:
 		said = &pb.MembersJoined{UserIds: users}
 	}
-	_, err := conversation.Enter(tx, said, pb.Role_MEMBER, users...)
-	return err
+	if err := conversation.Admit(tx, said, w.how, users...); err != nil {
+		return err
+	}
+	for _, user := range users {
+		endRequest(tx, user) // After their dialog has heard of it: see added.
+		if w.link != 0 {
+			useLink(tx, w.link, user)
+		}
+	}
+	return nil
 }
 
 func requireRoom(tx *entity.Tx, more int) error {
@@ -191,29 +197,54 @@ func requireRoom(tx *entity.Tx, more int) error {
 	return nil
 }
 
-// join lets in people with an invitation, and anybody who knows the id of an open group or
-// channel.
-func join(tx *entity.Tx, _ *pb.JoinRequest) (*pb.JoinResponse, error) {
+// join lets in people with an invitation or a link, and anybody who knows the id of an open conversation.
+func join(tx *entity.Tx, req *pb.JoinRequest) (*pb.JoinResponse, error) {
 	user := tx.Caller().User
 	if _, ok := conversation.Member(tx, user); ok {
 		_, _, err := require(tx)
 		return &pb.JoinResponse{}, err // They are in it already.
 	}
-	if err := requireOpen(tx); err != nil {
+	way, err := wayIn(tx, req.Link)
+	switch {
+	case err != nil:
 		return nil, err
+	case way.how == pb.Admission_APPROVED:
+		return nil, entity.Errorf(entity.Denied, "a moderator must let you in: use Groups.AskToJoin")
 	}
-	return &pb.JoinResponse{}, admit(tx, user)
+	return &pb.JoinResponse{}, admit(tx, way, user)
 }
 
-// requireOpen returns an error if the caller cannot join. Nobody can join a conversation that was
-// dissolved or that has no members left.
-func requireOpen(v entity.Viewer) error {
+// A way is how somebody gets in.
+type way struct {
+	how  pb.Admission_How
+	link uint32 // its id; 0: none
+}
+
+// wayIn returns the easiest way in for the caller, who may have the token of a link. APPROVED means that they can only ask.
+func wayIn(v entity.Viewer, token string) (way, error) {
+	var w way
+	switch id, link := findLink(v, token); {
+	case closed(v):
+	case link != nil && !link.NeedsApproval:
+		w = way{pb.Admission_LINK, id}
+	case conversation.Of(v).JoinRule == pb.JoinRule_OPEN:
+		w.how = pb.Admission_OPEN
+	case isInvited(v):
+		w.how = pb.Admission_INVITATION
+	case link != nil || conversation.Of(v).JoinRule == pb.JoinRule_BY_REQUEST:
+		w = way{pb.Admission_APPROVED, id}
+	}
+	switch {
+	case w == way{} && token != "":
+		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
+	case w == way{}:
+		return w, conversation.NotHere()
+	}
+	return w, requireUnbanned(v)
+}
+
+// closed reports whether nobody can join: the conversation was dissolved, or has no members left.
+func closed(v entity.Viewer) bool {
 	info := conversation.Of(v)
-	if info.GetMembers() == 0 || info.DissolvedAt != 0 || info.JoinRule != pb.JoinRule_OPEN && !isInvited(v) {
-		return conversation.NotHere()
-	}
-	if banned(v, v.Caller().User) {
-		return entity.Errorf(entity.Denied, "an admin has removed you; only an admin can invite you again")
-	}
-	return nil
+	return info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen
 }

@@ -22,7 +22,7 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 		return nil, err
 	}
 	resp := &pb.GroupMembersResponse{}
-	last := uint64(0)
+	last, moderator := uint64(0), seesSanctions(v, me)
 	for user := range listed(v, me, req.Admins, after) {
 		if len(resp.Members) == limit {
 			resp.Cursor = entity.Cursor(last)
@@ -30,7 +30,7 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 		}
 		last = user
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
-		resp.Members = append(resp.Members, &pb.GroupMember{UserId: m.GetUserId(), Role: m.GetRole(), JoinedAt: m.GetJoinedAt()})
+		resp.Members = append(resp.Members, cardOf(v, m, moderator || m.Number == me.Number))
 	}
 	return resp, nil
 }
@@ -104,6 +104,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	if conversation.HidesMembers(tx) { // The event names nobody: a former admin is a subscriber again.
 		tx.Emit(&pb.AdminsChanged{})
 	}
+	reviewLinks(tx)
 	return &pb.SetRoleResponse{}, nil
 }
 
@@ -172,6 +173,7 @@ func blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) 
 }
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {
+	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RANK_CHANGED, UserId: user, Role: role})
 	conversation.SetRole(tx, user, role)
 	if !conversation.HidesMembers(tx) {
 		tx.Emit(&pb.RoleChanged{UserId: user, Role: role})
@@ -187,40 +189,6 @@ func requireRoomForAdmin(tx *entity.Tx, info *pb.Conversation) error {
 		return entity.Errorf(entity.TooLarge, "a %s can have at most %d admins, including the owner", conversation.Noun(info), most)
 	}
 	return nil
-}
-
-// remove removes a person and bans them. The owner can remove anybody, and admins can remove
-// members. A person who has already left can be banned, too: otherwise, people could avoid a
-// ban by leaving first. A ban alone has no event, because only admins may see who is banned.
-func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
-	_, me, err := require(tx)
-	if err != nil {
-		return nil, err
-	}
-	if err := conversation.RequireRight(tx, me, pb.Right_BAN); err != nil {
-		return nil, err
-	}
-	them, there := conversation.Member(tx, req.UserId)
-	switch invited := endInvitation(tx, req.UserId); {
-	case them == nil && invited:
-		return &pb.RemoveResponse{}, nil
-	case them == nil:
-		return nil, nobody(tx)
-	case req.UserId == me.UserId:
-		return nil, entity.Errorf(entity.Invalid, "you cannot remove yourself; use Groups.Leave")
-	case them.Role == pb.Role_OWNER && tx.Caller().IsTenant():
-		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
-	case them.Role >= me.Role:
-		return nil, entity.Errorf(entity.Denied, "only the owner can remove an admin")
-	case there:
-		conversation.Exit(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
-		reviewInvitations(tx, them)
-	case banned(tx, req.UserId):
-		return &pb.RemoveResponse{}, nil // Nothing changes.
-	}
-	conversation.Expel(tx, req.UserId)
-	conversation.Bans.Put(tx, banKey(tx, req.UserId), &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli()})
-	return &pb.RemoveResponse{}, nil
 }
 
 // leave also removes the owner, because anybody can be made one without being asked.

@@ -32,6 +32,9 @@ const (
 
 func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) {
 	me, err := conversation.RequireMember(tx)
+	if err == nil {
+		err = conversation.RequireUndenied(tx, me, pb.Right_SEND)
+	}
 	if err != nil {
 		return nil, err
 	}

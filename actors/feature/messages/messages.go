@@ -99,6 +99,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if proto.Equal(sent.Content, content) {
 		return &pb.EditResponse{}, nil // Nothing changes, so there is no event.
 	}
+	conversation.AuditMessage(tx, message, sent, content)
 	sent = &pb.MessageSent{
 		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
@@ -126,6 +127,7 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 	if sent.Revoked {
 		return &pb.RevokeResponse{}, nil // It was revoked earlier.
 	}
+	conversation.AuditMessage(tx, message, sent, nil)
 	tx.Rewrite(req.Seq, &pb.MessageSent{Revoked: true})
 	return &pb.RevokeResponse{Seq: tx.Emit(&pb.MessageRevoked{Seq: req.Seq})}, nil
 }

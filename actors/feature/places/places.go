@@ -32,6 +32,7 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.After(changes[*pb.GroupDissolved]),
 	entity.Before(changes[*pb.InviteRequest]), // In a channel no event says that somebody has come.
 	entity.Before(changes[*pb.InviteAllRequest]),
+	entity.Before(changes[*pb.DecideJoinRequestRequest]),
 	entity.Before(joins),
 	entity.Before(forgotten),
 	entity.Verify(pb.Kind_CONVERSATION, check),
@@ -64,7 +65,9 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	}
 	info := conversation.Of(tx)
 	row := &pb.Placed{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
-	switch {
+	switch me, _ := conversation.Member(tx, row.UserId); {
+	case me.Role < pb.Role_ADMIN: // It ends with their rank, of which this feature hears.
+		return nil, entity.Errorf(entity.Denied, "only admins can put a conversation on the map")
 	case info.JoinRule != pb.JoinRule_OPEN:
 		return nil, entity.Errorf(entity.Denied, "only a group or a channel that anybody may join can be on the map")
 	case showsPast(info):

@@ -52,7 +52,11 @@ var (
 )
 
 func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, error) {
-	if _, err := conversation.RequireSender(tx); err != nil {
+	me, err := conversation.RequireSender(tx)
+	if err != nil {
+		return nil, err
+	}
+	if err := conversation.RequireRight(tx, me, pb.Right_SEND_POLLS); err != nil {
 		return nil, err
 	}
 	if req.Anonymous && conversation.Of(tx).Type == pb.Conversation_DIRECT {
@@ -134,6 +138,9 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 // in other polls, Voters returns it.
 func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
 	me, err := conversation.RequireMember(tx)
+	if err == nil && len(req.Options) > 0 { // Anybody can take their vote back.
+		err = conversation.RequireUndenied(tx, me, pb.Right_REACT)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,10 @@ var (
 )
 
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
-	me, err := conversation.Require(tx, pb.Right_REACT)
+	me, err := conversation.RequireMember(tx)
+	if err == nil && len(req.Emoji) > 0 { // Anybody can take their reactions back.
+		err = conversation.RequireRight(tx, me, pb.Right_REACT)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -105,7 +105,7 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 		Type: is.Type, Name: is.Name, PageOf: is.PageOf, Members: conversation.Heads(is, m), Large: is.Large,
 		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures,
 		Protected: conversation.Binds(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
-		Discreet: conversation.Discreet(v, m), Under: is.Under,
+		Discreet: conversation.Discreet(v, m), Under: is.Under, Special: conversation.Special(v, m),
 	}
 }
 

@@ -51,8 +51,10 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	case wait > most:
 		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.Period(most))
 	}
-	row.Content, err = conversation.Accept(tx, row.Content, replaced)
-	return err
+	if row.Content, err = conversation.Accept(tx, row.Content, replaced); err != nil {
+		return err
+	}
+	return conversation.RequireContent(tx, row.Content) // Now, while they can be told. It is checked again when it is sent.
 }
 
 // put stores a message, sets its timer and informs the author's devices.

@@ -1,0 +1,161 @@
+package conversation
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The admin log is the only place where the words of an edited or revoked message can outlive it. So it keeps them only
+// where members are told so, and never those that would have to go for another reason before the entry does.
+
+var keepsOriginals = entity.NewSwitch("admin_log_originals", false, entity.Setting[bool]{
+	In: map[string]bool{"chatters": true, "kaliu": true},
+	About: "lets the moderators of large groups, channels and tribes read for 48 hours what a message said before it was edited or revoked. " +
+		"false: its words are gone at once. chatters, kaliu: their rules say so."})
+
+const (
+	// adminLogLife is how long an entry is shown, as in Telegram.
+	adminLogLife = 48 * time.Hour
+	// purgeSlack is how much later it is deleted at most, so that one Step deletes the entries of some minutes.
+	purgeSlack = 4 * time.Minute
+	// actsAtOnce is the number of entries that one Step or query reads. Each can have two messages.
+	actsAtOnce = 200
+)
+
+var (
+	adminLog     = entity.TableBy[pb.AdminLogRowKey]()
+	adminLogHead = entity.OneRow[pb.AdminLogHead]()
+)
+
+// Audit writes an entry into the admin log, if the conversation has one. It adds the time and the caller. Call it before the event
+// of the change: only those who can read that event see the entry. The person in it must have a row that leads here.
+func Audit(tx *entity.Tx, act *pb.AdminAct) { audit(tx, &pb.AdminLogRow{Act: act}) }
+
+// AuditSetting notes that a setting has changed, if it has.
+func AuditSetting(tx *entity.Tx, name, from, to string) {
+	if from != to {
+		Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, Name: name, From: from, To: to})
+	}
+}
+
+// AuditMessage notes that the caller is about to edit a message or, without a new content, to revoke it. Where the original
+// is not kept, what people do to their own messages is nobody's business.
+func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, after *pb.Content) {
+	row := &pb.AdminLogRow{Act: &pb.AdminAct{What: pb.AdminAct_DELETED, UserId: message.By, Seq: message.Seq}}
+	if after != nil {
+		row.Act.What = pb.AdminAct_EDITED
+	}
+	if mayKeep(tx, message, sent) {
+		row.Act.Before, row.Act.After, row.Wrote = sent.Content, after, sent.Edited
+	} else if message.By != "" && message.By == tx.Caller().User {
+		return
+	}
+	audit(tx, row)
+}
+
+// OriginalsKept returns for how long moderators can read what was edited or revoked here.
+func OriginalsKept(v entity.Viewer) time.Duration {
+	if info := Of(v); keepsOriginals.Of(v) && Managed(info) && (info.Large || info.Type != pb.Conversation_GROUP) {
+		return adminLogLife
+	}
+	return 0
+}
+
+func mayKeep(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
+	life := entity.MessageLife.Of(tx)
+	switch {
+	case OriginalsKept(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce():
+		return false
+	case life != entity.Unlimited && tx.Now().Sub(tx.Happened(message))+adminLogLife+purgeSlack > life:
+		return false
+	}
+	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // Or else its author was erased.
+}
+
+func audit(tx *entity.Tx, row *pb.AdminLogRow) {
+	if info := Of(tx); !Managed(info) || info.DissolvedAt != 0 {
+		return
+	}
+	row.Act.At, row.Next = tx.Now().UnixMilli(), tx.Head().Seq+1
+	if !tx.Told() {
+		row.By = person(tx, tx.Caller()).GetNumber()
+	}
+	head := adminLogHead.Edit(tx)
+	if head.Last++; head.Last == 1 {
+		tx.TellAtUnsigned(nil, tx.Now().Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+	}
+	adminLogHead.Put(tx, head)
+	adminLog.Put(tx, pb.AdminLogRowKey{Number: head.Last}, row)
+}
+
+// AdminLog returns the entries before a number that the caller may see and that a filter lets through, the latest
+// first, and the cursor of the next page. The caller's right to the log must have been checked.
+func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct) bool) (page []*pb.AdminAct, cursor string) {
+	if before == 0 {
+		before = math.MaxUint64
+	}
+	reach, looked, weight := v.Reach(v.Caller()), 0, 0
+	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
+		if looked++; looked > actsAtOnce || len(page) == limit {
+			return page, entity.Cursor(before)
+		}
+		act := row.Act.CloneVT()
+		act.By = Name(v, row.By)
+		if !overdue(v, act) && wanted(act) && witnessed(reach, row) {
+			if OriginalsKept(v) == 0 || act.Seq != 0 && v.Event(act.Seq) == nil { // The policy has changed.
+				act.Before, act.After = nil, nil
+			}
+			if weight += entity.Weight(act); weight > entity.MaxPageBytes && len(page) > 0 {
+				return page, entity.Cursor(before)
+			}
+			page = append(page, act)
+		}
+		before = key.Number
+	}
+	return page, ""
+}
+
+// witnessed reports whether a viewer could have seen what an entry is about.
+func witnessed(reach entity.Reach, row *pb.AdminLogRow) bool {
+	missed := func(seq uint64) bool { return seq != 0 && !reach.Covers(seq) }
+	return !slices.ContainsFunc([]uint64{row.Next, row.Wrote}, missed) && (row.Act.Seq == 0 || reach.Allows(row.Act.Seq))
+}
+
+// overdue is also true of what was written by a clock that was ahead.
+func overdue(v entity.Viewer, act *pb.AdminAct) bool {
+	at := time.UnixMilli(act.At)
+	return v.Now().Sub(at) >= adminLogLife || at.After(v.Latest().Add(purgeSlack))
+}
+
+// PurgeAdminLog deletes a page of old entries, and sets the timer for the next. The sweep of the kernel would be up to eight hours late.
+func PurgeAdminLog(tx *entity.Tx) {
+	looked := 0
+	for key, row := range adminLog.Scan(tx, nil) {
+		if looked++; looked < actsAtOnce && overdue(tx, row.Act) {
+			continue
+		}
+		next := time.UnixMilli(row.Act.At).Add(adminLogLife + purgeSlack)
+		if overdue(tx, row.Act) {
+			next = tx.Now()
+		}
+		if looked > 1 {
+			adminLog.DeleteRange(tx, pb.AdminLogRowKey{}, key)
+		}
+		tx.TellAtUnsigned(nil, next, &pb.PurgeAdminLogRequest{})
+		return
+	}
+	ClearAdminLog(tx)
+}
+
+// ClearAdminLog deletes the whole admin log.
+func ClearAdminLog(tx *entity.Tx) {
+	if adminLogHead.Has(tx) {
+		adminLog.DeleteAll(tx, nil)
+		adminLogHead.Delete(tx)
+		tx.CancelTold(nil, &pb.PurgeAdminLogRequest{})
+	}
+}

@@ -1,0 +1,117 @@
+package conversation
+
+import (
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// RequireContent returns an error if the caller may send messages, but not with this content. The feature groups calls it
+// for each message and each edit. A text without a link reads no row.
+func RequireContent(v entity.Viewer, c *pb.Content) error {
+	needs := needed(c)
+	if needs == 0 {
+		return nil
+	}
+	me, err := RequireMember(v)
+	if err != nil {
+		return nil // No member sends it, but the server.
+	}
+	for _, right := range (needs &^ RightsOf(v, me)).List() {
+		return RequireRight(v, me, right)
+	}
+	return nil
+}
+
+// needed returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
+func needed(c *pb.Content) (needs Rights) {
+	texts := [2]string{Words(c)}
+	switch t := c.GetType().(type) {
+	case nil: // Nobody knows what a newer client shows of it.
+		return SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_FILMS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
+	case *pb.Content_Text:
+		needs = marksNeed(t.Text.GetEntities())
+	case *pb.Content_Link:
+		needs = SetOf(pb.Right_SEND_LINKS)
+	case *pb.Content_Location:
+		texts[1] = t.Location.GetName()
+	case *pb.Content_Contact:
+		texts = [2]string{t.Contact.GetName(), t.Contact.GetPhone()}
+	}
+	if hasLink(texts[0]) || hasLink(texts[1]) {
+		needs |= SetOf(pb.Right_SEND_LINKS)
+	}
+	return needs | filesNeed(slots(c))
+}
+
+func marksNeed(marks []*pb.TextEntity) Rights {
+	if slices.ContainsFunc(marks, func(e *pb.TextEntity) bool {
+		return e.Type == "link" || e.Type == "url" || e.Type != mention && hasLink(e.Value)
+	}) {
+		return SetOf(pb.Right_SEND_LINKS)
+	}
+	return 0
+}
+
+func filesNeed(all []slot) (needs Rights) {
+	for i, s := range all {
+		switch in := s.in.(type) {
+		case *pb.Image:
+			if i+1 < len(all) {
+				if film, ok := all[i+1].in.(*pb.Video); ok && film.GetPoster() == in {
+					continue
+				}
+			}
+			needs |= SetOf(pb.Right_SEND_PICTURES) | textNeeds(in.GetCaption())
+		case *pb.Video:
+			needs |= SetOf(pb.Right_SEND_FILMS) | textNeeds(in.GetCaption())
+		case *pb.Voice:
+			needs |= SetOf(pb.Right_SEND_VOICE)
+		case *pb.File:
+			needs |= SetOf(pb.Right_SEND_FILES)
+		default: // A sticker, or the picture of a link.
+			if s.media != nil {
+				needs |= SetOf(pb.Right_SEND_PICTURES)
+			}
+		}
+	}
+	return needs
+}
+
+func textNeeds(text string) Rights {
+	if hasLink(text) {
+		return SetOf(pb.Right_SEND_LINKS)
+	}
+	return 0
+}
+
+// hasLink reports whether a text has what clients turn into a link: a scheme, "www.", a host before a slash, or a host
+// with one of the commonest endings. Every word with a dot would also be "main.go", or a forgotten space.
+func hasLink(text string) bool {
+	if strings.Contains(text, "://") {
+		return true
+	}
+	for {
+		before, after, found := strings.Cut(text, ".")
+		if !found {
+			return false
+		}
+		text = after
+		ending := after[:len(after)-len(strings.TrimLeftFunc(after, isLatin))]
+		if len(ending) < 2 || before == "" || before[len(before)-1] <= ' ' {
+			continue
+		}
+		if strings.HasPrefix(after[len(ending):], "/") || strings.EqualFold(before[max(0, len(before)-3):], "www") {
+			return true
+		}
+		for _, common := range [...]string{"com", "org", "net", "info", "io", "ru", "cn", "xyz"} {
+			if strings.EqualFold(ending, common) {
+				return true
+			}
+		}
+	}
+}
+
+func isLatin(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' }

@@ -1,0 +1,69 @@
+package groups
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, error) {
+	if _, err := requireRight(v, pb.Right_SEE_LOG); err != nil {
+		return nil, err
+	}
+	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	if len(req.Whats) > len(pb.AdminAct_What_name) {
+		return nil, entity.Errorf(entity.Invalid, "whats names something twice")
+	}
+	acts, cursor := conversation.AdminLog(v, before, limit, func(act *pb.AdminAct) bool {
+		return (len(req.Whats) == 0 || slices.Contains(req.Whats, act.What)) && (req.UserId == "" || req.UserId == act.By || req.UserId == act.UserId)
+	})
+	return &pb.AdminLogResponse{Acts: acts, Cursor: cursor}, nil
+}
+
+func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogResponse, error) {
+	conversation.PurgeAdminLog(tx)
+	return &pb.PurgeAdminLogResponse{}, nil
+}
+
+// auditSettings notes what Change changes, under the names of its fields.
+func auditSettings(tx *entity.Tx, from, to *pb.Conversation) {
+	settings := func(c *pb.Conversation) [][2]string {
+		p := c.Permissions
+		return [][2]string{
+			{"name", c.Name}, {"announcement", c.Announcement}, {"history_hidden", strconv.FormatBool(c.HistoryHidden)}, {"join_rule", c.JoinRule.String()},
+			{"send", p.Send.String()}, {"invite", p.Invite.String()}, {"change_info", p.ChangeInfo.String()}, {"pin", p.Pin.String()},
+			{"withheld", strings.Trim(fmt.Sprint(p.Withheld), "[]")},
+		}
+	}
+	after := settings(to)
+	for i, before := range settings(from) {
+		conversation.AuditSetting(tx, before[0], before[1], after[i][1])
+	}
+}
+
+// audited notes the events of other features.
+func audited[E entity.Message](tx *entity.Tx, event E) error {
+	act := &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED}
+	switch e := any(event).(type) {
+	case *pb.Pinned:
+		act.What, act.Seq = pb.AdminAct_PINNED, e.Seq
+	case *pb.Unpinned:
+		act.What, act.Seq = pb.AdminAct_UNPINNED, e.Seq
+	case *pb.ProtectionChanged:
+		act.Name, act.To = "protected", strconv.FormatBool(e.Protected)
+	case *pb.ChannelChanged:
+		act.Name, act.To = "signatures", strconv.FormatBool(e.Signatures)
+	case *pb.AutoDeleteChanged:
+		act.Name, act.To = "auto_delete_seconds", strconv.FormatUint(uint64(e.Seconds), 10)
+	}
+	conversation.Audit(tx, act)
+	return nil
+}

@@ -1,0 +1,247 @@
+package groups
+
+import (
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// A request to join is a row of the conversation, which moderators read, and a row of the person, which counts it.
+
+const (
+	// requestLife is how long a request waits for a decision, and declinedWait how long somebody waits who was declined.
+	requestLife  = 30 * 24 * time.Hour
+	declinedWait = 24 * time.Hour
+	// maxRequests bounds the open requests of a conversation, and as many declined ones are remembered: one Step reads them all.
+	maxRequests = 500
+	// maxOwnRequests bounds the open requests of a person, each of which puts a text before strangers.
+	maxOwnRequests = 20
+	// maxRequestChars bounds the text of a request.
+	maxRequestChars = 500
+	// requestsAtOnce bounds a page of requests, and how far Get counts them.
+	requestsAtOnce = 100
+)
+
+var (
+	applicants  = entity.TableBy[pb.ApplicantKey]()
+	ownRequests = entity.TableBy[pb.OwnJoinRequestKey]()
+)
+
+func applicantKey(v entity.Viewer, user string) pb.ApplicantKey {
+	return pb.ApplicantKey{User: entity.UserNumber(v.Self().Tenant, user)}
+}
+
+// requestOf returns the open or declined request of somebody, or nil.
+func requestOf(v entity.Viewer, user string) *pb.Applicant {
+	if row, ok := applicants.Get(v, applicantKey(v, user)); ok && row.UserId == user && !ended(v, row.Until) {
+		return row
+	}
+	return nil
+}
+
+func isOpen(v entity.Viewer, row *pb.Applicant) bool {
+	return row != nil && !row.Declined && !ended(v, row.Until)
+}
+
+// countRequests counts the open requests, up to a number.
+func countRequests(v entity.Viewer, most int) (open, all int) {
+	for _, row := range applicants.Scan(v, nil) {
+		if all++; isOpen(v, row) {
+			open++
+		}
+		if open == most {
+			break
+		}
+	}
+	return open, all
+}
+
+func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, error) {
+	me := tx.Caller().User
+	if _, here := conversation.Member(tx, me); here {
+		return nil, entity.Errorf(entity.Conflict, "you are a member already")
+	}
+	way, err := wayIn(tx, req.Link)
+	old := requestOf(tx, me)
+	switch {
+	case err != nil:
+		return nil, err
+	case way.how != pb.Admission_APPROVED:
+		return nil, entity.Errorf(entity.Invalid, "you need not ask: use Groups.Join")
+	case utf8.RuneCountInString(req.Text) > maxRequestChars:
+		return nil, entity.Errorf(entity.TooLarge, "the text of a request has at most %d characters", maxRequestChars)
+	case strings.ContainsFunc(req.Text, func(r rune) bool { return unicode.IsControl(r) && r != '\n' }):
+		return nil, entity.Errorf(entity.Invalid, "the text of a request must not contain control characters except newlines")
+	case old.GetDeclined():
+		return nil, entity.Errorf(entity.Denied, "your request was declined; you can ask again a day after that")
+	case old != nil:
+		old = old.CloneVT()
+		old.Text = req.Text
+		applicants.Put(tx, applicantKey(tx, me), old)
+		return &pb.AskToJoinResponse{}, nil
+	}
+	if err := requireRoomForRequest(tx); err != nil {
+		return nil, err
+	}
+	row := &pb.Applicant{UserId: me, Text: req.Text, At: tx.Now().UnixMilli(), Until: tx.Now().Add(requestLife).UnixMilli(), Link: way.link}
+	applicants.Put(tx, applicantKey(tx, me), row)
+	tx.Tell(tx.Caller().Ref(), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: me, Until: row.Until})
+	conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
+	return &pb.AskToJoinResponse{}, nil
+}
+
+func requireRoomForRequest(tx *entity.Tx) error {
+	if err := conversation.Seatable(tx, tx.Caller().User); err != nil {
+		return err
+	}
+	own, err := entity.Ask[*pb.OwnJoinRequestsResponse](tx, &pb.OwnJoinRequestsRequest{})
+	if err != nil {
+		return err
+	}
+	if len(own.ConversationIds) >= maxOwnRequests {
+		return entity.Errorf(entity.TooLarge, "you can have at most %d open requests to join; withdraw one", maxOwnRequests)
+	}
+	if open, all := countRequests(tx, maxRequests); open >= maxRequests || all > 2*maxRequests {
+		return entity.Errorf(entity.TooLarge, "%d people are waiting to join; ask again when the moderators have decided", maxRequests)
+	}
+	return nil
+}
+
+func withdrawRequest(tx *entity.Tx, _ *pb.WithdrawJoinRequestRequest) (*pb.WithdrawJoinRequestResponse, error) {
+	if !isOpen(tx, requestOf(tx, tx.Caller().User)) {
+		return nil, entity.Errorf(entity.NotFound, "you have no open request to join this conversation")
+	}
+	endRequest(tx, tx.Caller().User)
+	return &pb.WithdrawJoinRequestResponse{}, nil
+}
+
+// endRequest deletes the request of somebody, and reports whether they had one.
+func endRequest(tx *entity.Tx, user string) bool {
+	row := requestOf(tx, user)
+	if row == nil {
+		return false
+	}
+	applicants.Delete(tx, applicantKey(tx, user))
+	if !row.Declined {
+		tellEnded(tx, user)
+		conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
+	}
+	return true
+}
+
+func tellEnded(tx *entity.Tx, user string) {
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: user})
+}
+
+func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoinRequestsResponse, error) {
+	me, err := requireRight(v, pb.Right_APPROVE)
+	if err != nil {
+		return nil, err
+	}
+	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	open := func(yield func(pb.ApplicantKey, *pb.Applicant) bool) {
+		for key, row := range applicants.ScanAfter(v, nil, pb.ApplicantKey{User: after}) {
+			if isOpen(v, row) && !yield(key, row) {
+				return
+			}
+		}
+	}
+	page, cursor := entity.TakePage(open, min(limit, requestsAtOnce), func(k pb.ApplicantKey) uint64 { return k.User })
+	resp := &pb.ListJoinRequestsResponse{Cursor: cursor}
+	for _, row := range page {
+		link, _ := links.Get(v, pb.InviteLinkKey{Id: row.Link})
+		item := &pb.JoinRequestItem{UserId: row.UserId, At: row.At, LinkName: link.GetName()}
+		if row.Text != "" && reaches(v, row.UserId, me) {
+			item.Text = row.Text
+		}
+		resp.Requests = append(resp.Requests, item)
+	}
+	return resp, nil
+}
+
+// reaches reports whether a moderator may be shown the words of somebody. A request must not be a way around a block, or to a minor.
+func reaches(v *entity.View, from string, to *pb.Member) bool {
+	if to.UserId == "" {
+		return true
+	}
+	they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: to.UserId, Towards: from})
+	return err == nil && !they.Blocks && (!they.Minor || they.Knows)
+}
+
+func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequestResponse, error) {
+	if _, err := requireRight(tx, pb.Right_APPROVE); err != nil {
+		return nil, err
+	}
+	row := requestOf(tx, req.UserId)
+	if !isOpen(tx, row) {
+		return nil, entity.Errorf(entity.NotFound, "this person has no open request to join")
+	}
+	if req.Approve && closed(tx) {
+		return nil, entity.Errorf(entity.Denied, "nobody can join this %s any more", conversation.Noun(conversation.Of(tx)))
+	}
+	if req.Approve {
+		return &pb.DecideJoinRequestResponse{}, admit(tx, way{pb.Admission_APPROVED, row.Link}, req.UserId)
+	}
+	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REQUEST_DECLINED, UserId: req.UserId})
+	endRequest(tx, req.UserId)
+	if open, all := countRequests(tx, maxRequests); all-open < maxRequests {
+		applicants.Put(tx, applicantKey(tx, req.UserId), &pb.Applicant{UserId: req.UserId, Declined: true, Until: tx.Now().Add(declinedWait).UnixMilli()})
+	}
+	return &pb.DecideJoinRequestResponse{}, nil
+}
+
+// endRequests ends requests if nobody is left who could decide.
+func endRequests(tx *entity.Tx, req *pb.EndJoinRequestsRequest) (*pb.EndJoinRequestsResponse, error) {
+	if !closed(tx) {
+		return &pb.EndJoinRequestsResponse{}, nil
+	}
+	rows := 0
+	for key, row := range applicants.Scan(tx, nil) {
+		if rows++; rows > reviewedAtOnce {
+			tx.Continue(req)
+			break
+		}
+		applicants.Delete(tx, key)
+		tellEnded(tx, row.UserId)
+	}
+	return &pb.EndJoinRequestsResponse{}, nil
+}
+
+// noteRequest runs on the person who has asked. The trace outlives the request, because a ban or the admin log may name them.
+func noteRequest(tx *entity.Tx, req *pb.NoteJoinRequestRequest) (*pb.NoteJoinRequestResponse, error) {
+	key := pb.OwnJoinRequestKey{Conversation: req.ConversationId}
+	switch {
+	case req.Until != 0:
+		if err := user.Claim(tx, req.UserId); err != nil {
+			return nil, err
+		}
+		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+		ownRequests.Put(tx, key, &pb.OwnJoinRequest{Until: req.Until})
+	case ownRequests.Has(tx, key):
+		ownRequests.Delete(tx, key)
+		tx.EmitUnsigned(&pb.JoinRequestEnded{ConversationId: req.ConversationId})
+	}
+	return &pb.NoteJoinRequestResponse{}, nil
+}
+
+func listOwnRequests(v *entity.View, _ *pb.OwnJoinRequestsRequest) (*pb.OwnJoinRequestsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.OwnJoinRequestsResponse{}
+	for key, row := range ownRequests.Scan(v, nil) {
+		if !ended(v, row.Until) {
+			resp.ConversationIds = append(resp.ConversationIds, key.Conversation)
+		}
+	}
+	return resp, nil
+}

@@ -1,0 +1,105 @@
+package groups
+
+import (
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A sanction is a restriction or a ban. One timer for each person ends both. Like Telegram, we take a time that is very
+// near or very far as for ever, so that a client with a wrong clock does not lift by mistake what it wanted to impose.
+const (
+	shortestSanction = 30 * time.Second
+	longestSanction  = 366 * 24 * time.Hour
+)
+
+func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberResponse, error) {
+	me, err := requireRight(tx, pb.Right_RESTRICT)
+	if err != nil {
+		return nil, err
+	}
+	them, _ := conversation.Member(tx, req.UserId) // Also a former one, or people would leave just in time.
+	denies, err := conversation.ValidRights(req.Denies)
+	switch {
+	case them == nil:
+		return nil, nobody(tx)
+	case !conversation.Outranks(tx, me, them):
+		return nil, notOver(me, them, "restrict")
+	case err != nil:
+		return nil, err
+	}
+	var now *pb.Restriction
+	if denies != 0 {
+		now = &pb.Restriction{Denies: denies.List(), Until: endOfSanction(tx, req.Until)}
+	}
+	old := conversation.RestrictionOf(tx, them)
+	back := conversation.SetOf(old.GetDenies()...)
+	if back == denies && old.GetUntil() == now.GetUntil() {
+		return &pb.RestrictMemberResponse{}, nil
+	}
+	if sooner := now.GetUntil() != 0 && (old.GetUntil() == 0 || now.Until < old.Until); !sooner {
+		back &^= denies
+	}
+	if err := conversation.RequireGivable(tx, me, back); err != nil {
+		return nil, err
+	}
+	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RESTRICTED, UserId: them.UserId, Denies: now.GetDenies(), Until: now.GetUntil()})
+	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Restriction = now })
+	conversation.TellRights(tx, them)
+	timeSanctions(tx, banKey(tx, them.UserId))
+	reviewLinks(tx)
+	return &pb.RestrictMemberResponse{}, nil
+}
+
+// endOfSanction returns when a sanction ends for which a client has named a time; 0: never.
+func endOfSanction(tx *entity.Tx, until int64) int64 {
+	if until < tx.Now().Add(shortestSanction).UnixMilli() || until > tx.Now().Add(longestSanction).UnixMilli() {
+		return 0
+	}
+	return until
+}
+
+// timeSanctions sets the timer of a person to the end of their first sanction, or cancels it.
+func timeSanctions(tx *entity.Tx, key pb.BanKey) {
+	ban, _ := conversation.Bans.Get(tx, key)
+	m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
+	first := ban.GetUntil()
+	if other := m.GetRestriction().GetUntil(); first == 0 || other != 0 && other < first {
+		first = other
+	}
+	if first == 0 {
+		tx.CancelTold(key.AppendTo(nil), &pb.SanctionEndsRequest{})
+	} else {
+		tx.TellAtUnsigned(key.AppendTo(nil), time.UnixMilli(first), &pb.SanctionEndsRequest{User: key.User})
+	}
+}
+
+// sanctionEnds may run early.
+func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsResponse, error) {
+	key := pb.BanKey{User: req.User}
+	if ban, _ := conversation.Bans.Get(tx, key); ended(tx, ban.GetUntil()) {
+		conversation.Bans.Delete(tx, key)
+	}
+	if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); ended(tx, m.GetRestriction().GetUntil()) {
+		conversation.EditMember(tx, m.UserId, func(m *pb.Member) { m.Restriction = nil })
+		if m, here := conversation.Member(tx, m.UserId); here {
+			conversation.TellRights(tx, m)
+		}
+	}
+	timeSanctions(tx, key)
+	return &pb.SanctionEndsResponse{}, nil
+}
+
+// ended reports whether a time in Unix milliseconds has come. 0 is never.
+func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.Now().UnixMilli() }
+
+// sent and edited are the one door for the rights over content, whichever feature sends it.
+func sent(tx *entity.Tx, message *pb.MessageSent) error {
+	return conversation.RequireContent(tx, message.Content)
+}
+
+func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+	return sent(tx, tx.Event(change.Seq).Body.(*pb.MessageSent))
+}
