@@ -191,6 +191,10 @@ func (w *writer) gist(sent *pb.MessageSent) string {
 		return named("Video", t.Video.GetCaption())
 	case *pb.Content_Album:
 		return named("Album", t.Album.GetCaption())
+	case *pb.Content_Post:
+		return named("Post", t.Post.GetText().GetText(), t.Post.GetLink().GetUrl())
+	case *pb.Content_SharedPost:
+		return named("Shared post")
 	case *pb.Content_File:
 		return named("File", t.File.GetName(), t.File.GetCaption())
 	case *pb.Content_Sticker:

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"slices"
 	"strconv"
 	"time"
 	"unicode/utf16"
@@ -36,6 +37,10 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 		return validateVideo(p, t.Video)
 	case *pb.Content_Album:
 		return validateAlbum(p, t.Album)
+	case *pb.Content_Post:
+		return validatePost(v, t.Post, own)
+	case *pb.Content_SharedPost:
+		return validateShared(t.SharedPost)
 	case *pb.Content_File:
 		return firstError(media(t.File.GetMedia()), caption(p, t.File.GetCaption()))
 	case *pb.Content_Sticker:
@@ -69,6 +74,30 @@ func validateText(v entity.Viewer, t *pb.Text, own []string) error {
 		return err
 	}
 	return validateEntities(v, t.Entities, units, own)
+}
+
+func validatePost(v entity.Viewer, post *pb.Post, own []string) error {
+	units := UTF16Units(post.GetText().GetText())
+	switch {
+	case !HasPosts(v):
+		return entity.Errorf(entity.Invalid, "a post can only be sent in a tribe or on a page")
+	case units == 0 && len(post.GetItems()) == 0 && post.GetLink() == nil:
+		return entity.Errorf(entity.Invalid, "a post needs a text, a picture or a link")
+	case units > maxPostUTF16.Of(v):
+		return entity.Errorf(entity.TooLarge, "a post has at most %d UTF-16 units, this one has %d", maxPostUTF16.Of(v), units)
+	case len(post.Items) > maxPostItems:
+		return entity.Errorf(entity.TooLarge, "a post has at most %d pictures or films", maxPostItems)
+	case post.Link != nil && post.Link.Url == "":
+		return entity.Errorf(entity.Invalid, "a link needs a url")
+	}
+	return firstError(validateItems(v.Policy(), post.Items), validateEntities(v, post.Text.GetEntities(), units, own))
+}
+
+func validateShared(link *pb.SharedPost) error {
+	if min(link.GetConversationId(), link.GetSeq()) == 0 || max(link.ConversationId, link.Seq) >= 1<<entity.NumberBits {
+		return entity.Errorf(entity.Invalid, "a shared post needs the conversation_id and the seq of a post")
+	}
+	return nil
 }
 
 // validateEntities refuses marks that are too many, not within a text of so many units, or
@@ -140,8 +169,28 @@ func Words(c *pb.Content) string {
 		return t.File.GetCaption()
 	case *pb.Content_Album:
 		return t.Album.GetCaption()
+	case *pb.Content_Post:
+		return t.Post.GetText().GetText()
 	}
 	return ""
+}
+
+// TextOf returns the text of a content that can have entities, or nil.
+func TextOf(c *pb.Content) *pb.Text {
+	if post := c.GetPost(); post != nil {
+		return post.Text
+	}
+	return c.GetText()
+}
+
+// Mentioned returns the user ids that a message mentions, in the order of the text and each once. A forwarded text mentions nobody.
+func Mentioned(sent *pb.MessageSent) (ids []string) {
+	for _, part := range TextOf(sent.GetContent()).GetEntities() {
+		if part.Type == mention && sent.Forwarded == nil && !slices.Contains(ids, part.Value) {
+			ids = append(ids, part.Value)
+		}
+	}
+	return ids
 }
 
 // UTF16Units returns the length of a text in UTF-16 units, which clients use.

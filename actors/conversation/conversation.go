@@ -53,7 +53,7 @@ func RequireMember(v entity.Viewer) (*pb.Member, error) {
 // RequireReader is like RequireMember but also accepts former members, who may still read
 // what was said while they were there.
 func RequireReader(v entity.Viewer) (*pb.Member, error) {
-	m := person(v, v.Caller())
+	m := participant(v, v.Caller())
 	if len(m.GetReadable()) == 0 {
 		return nil, NotHere()
 	}
@@ -75,8 +75,13 @@ func RequireSender(v entity.Viewer) (*pb.Member, error) { return Require(v, pb.R
 // Member returns a current or former member by their user id, or nil, and whether they are
 // a current one.
 func Member(v entity.Viewer, userID string) (*pb.Member, bool) {
-	m := person(v, entity.Caller{User: userID, Number: entity.UserNumber(v.Self().Tenant, userID)})
+	m := person(v, Named(v, userID))
 	return m, present(m)
+}
+
+// Named returns the person with a user id.
+func Named(v entity.Viewer, userID string) entity.Caller {
+	return entity.Caller{Tenant: v.Self().Tenant, User: userID, Number: entity.UserNumber(v.Self().Tenant, userID)}
 }
 
 // person returns the row of a current or former member, or nil. If the conversation was

@@ -74,8 +74,8 @@ func TakeBack(tx *entity.Tx, seq uint64) {
 }
 
 // Stands reports whether a message exists and was not revoked.
-func Stands(tx *entity.Tx, seq uint64) bool {
-	if e := tx.Event(seq); e != nil {
+func Stands(v entity.Viewer, seq uint64) bool {
+	if e := v.Event(seq); e != nil {
 		sent, ok := e.Body.(*pb.MessageSent)
 		return ok && !sent.Revoked
 	}

@@ -15,6 +15,8 @@ const (
 	FilePrefix = "kith-"
 	// maxAlbum bounds the items of an album. 10, as in Telegram.
 	maxAlbum = 10
+	// maxPostItems bounds the pictures and films of a post: three rows of three.
+	maxPostItems = 9
 	// maxWaveform bounds the loudnesses of a voice message: more than a screen has room for.
 	maxWaveform = 256
 	// maxFileNameBytes bounds the name of a file, as most file systems do.
@@ -120,13 +122,18 @@ func slots(c *pb.Content) []slot {
 	case *pb.Content_Link:
 		return []slot{{t.Link.GetMedia(), t.Link}}
 	case *pb.Content_Album:
-		var all []slot
-		for _, item := range t.Album.GetItems() {
-			all = append(all, visual(item.GetImage(), item.GetVideo())...)
-		}
-		return all
+		return slotsOfItems(t.Album.GetItems())
+	case *pb.Content_Post:
+		return append(slotsOfItems(t.Post.GetItems()), slot{t.Post.GetLink().GetMedia(), t.Post.GetLink()})
 	}
 	return nil
+}
+
+func slotsOfItems(items []*pb.Album_Item) (all []slot) {
+	for _, item := range items {
+		all = append(all, visual(item.GetImage(), item.GetVideo())...)
+	}
+	return all
 }
 
 // visual returns the slots of a picture or of a film.
@@ -231,7 +238,11 @@ func validateAlbum(p *entity.Policy, album *pb.Album) error {
 	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
 		return entity.Errorf(entity.Invalid, "an album has 2 to %d pictures or films", maxAlbum)
 	}
-	for _, item := range album.Items {
+	return firstError(validateItems(p, album.Items), caption(p, album.Caption))
+}
+
+func validateItems(p *entity.Policy, items []*pb.Album_Item) error {
+	for _, item := range items {
 		err := validateVideo(p, item.GetVideo())
 		if image := item.GetImage(); image != nil {
 			err = validatePart(image)
@@ -240,7 +251,7 @@ func validateAlbum(p *entity.Policy, album *pb.Album) error {
 			return err
 		}
 	}
-	return caption(p, album.Caption)
+	return nil
 }
 
 func media(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }

@@ -16,6 +16,7 @@ var Kind = entity.KindRules{
 	Name:     name,
 	Member:   memberOf,
 	Audience: audience,
+	Veil:     veil,
 	Named:    named,
 	Expire:   func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
 }
@@ -24,7 +25,7 @@ var Kind = entity.KindRules{
 // sign, and only if it has signatures, because subscribers must stay anonymous.
 func author(v entity.Viewer, c entity.Caller) uint32 {
 	m := person(v, c)
-	if !present(m) && Of(v).GetType() != pb.Conversation_DIRECT || !signs(v, m) {
+	if !present(m) && Of(v).GetType() != pb.Conversation_DIRECT && !IsThread(v) || !signs(v, m) {
 		return 0
 	}
 	return m.GetNumber() // Also with a closed side, which must not show.
@@ -38,7 +39,7 @@ func signs(v entity.Viewer, m *pb.Member) bool {
 // that an event costs the same for any number of them.
 func audience(v entity.Viewer) *entity.Audience {
 	switch info := Of(v); {
-	case info.GetDissolvedAt() != 0:
+	case info.GetDissolvedAt() != 0 || info.GetType() == pb.Conversation_THREAD:
 		return &entity.Audience{}
 	case info.GetLarge():
 		return entity.WhoeverWatches
@@ -66,12 +67,20 @@ func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
 }
 
 func reach(v *entity.View, viewer entity.Caller) entity.Reach {
+	if IsThread(v) {
+		return threadReach(v, viewer)
+	}
 	m := person(v, viewer)
 	if m == nil {
 		return entity.Reach{}
 	}
 	h := hiding{view: v, member: m.Number}
-	return entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
+	reach := entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
+	if HasPosts(v) {
+		reader := &Reader{v: v, who: viewer, member: m}
+		reach.Hidden = func(seq uint64) bool { return h.hides(seq) || reader.hides(seq) }
+	}
+	return reach
 }
 
 // wholeHiding is how many hidden messages of a member are read at once. Few people have
@@ -172,6 +181,9 @@ func Answered(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, er
 // can be included in an event that is sent to all of them. It returns false if it would have
 // to read too much to be sure; clients then request the message.
 func AllMayRead(tx *entity.Tx, seq uint64) bool {
+	if ReadOneByOne(tx) || ForFewer(tx, seq) {
+		return false
+	}
 	info := Of(tx)
 	from := info.GetLatestFrom()
 	if !info.GetLarge() {

@@ -18,6 +18,8 @@ var (
 		Check: someBound})
 	maxCaptionUTF16 = entity.NewCount("max_caption_utf16", 1024, entity.Setting[int]{Unit: "UTF-16 units", Least: 0, Most: 16 << 10,
 		About: "bounds the caption of an image, a video or a file. 1,024: as in Telegram."})
+	maxPostUTF16 = entity.NewCount("max_post_utf16", 5000, entity.Setting[int]{Unit: "UTF-16 units", Least: 1, Most: 8000,
+		About: "bounds the text of a post. 5,000: in any script it fits into max_content_bytes, with nine pictures."})
 	maxEntities = entity.NewCount("max_entities", 100, entity.Setting[int]{Unit: "entities", Least: 0, Most: 1000,
 		About: "bounds the entities of a text, such as links and bold parts. 100: as in Telegram."})
 	maxMentions = entity.NewCount("max_mentions", 50, entity.Setting[int]{Unit: "entities", Least: 0, Most: 1000,

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/entity"
@@ -75,7 +76,10 @@ func Can(v entity.Viewer, m *pb.Member, right pb.Right_Kind) bool { return Right
 // Require returns the caller's member row, or an error if they are not a member or lack a right.
 func Require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me, err := RequireMember(v)
-	if err != nil {
+	switch {
+	case err != nil && IsThread(v):
+		return requireInThread(v, right)
+	case err != nil:
 		return nil, err
 	}
 	return me, RequireRight(v, me, right)
@@ -87,6 +91,10 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 		return nil
 	}
 	switch info := Of(v); {
+	case IsThread(v) && right == pb.Right_SEND:
+		return entity.Errorf(entity.Denied, "%s", cmp.Or(Above(v, m.UserId).GetRefusal(), "you cannot write comments here"))
+	case IsThread(v):
+		return entity.Errorf(entity.Denied, "you cannot %s", acts[right])
 	case info.GetFrozen():
 		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", acts[right])
 	case restricted(v, m).Has(right):
@@ -109,10 +117,13 @@ func RequireOwner(m *pb.Member, act string) error {
 	return nil
 }
 
-// RightsOf returns all that a member may do now. A former member may do nothing.
+// RightsOf returns all that a member may do now. A former member may do nothing. In a thread, the tribe or the page decides.
 func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	info := Of(v)
-	if !present(m) {
+	switch {
+	case info.GetType() == pb.Conversation_THREAD && m.GetUserId() != "":
+		return SetOf(Above(v, m.UserId).GetRights()...)
+	case !present(m):
 		return 0
 	}
 	rights := granted(info, m) &^ denied(v, info, m)

@@ -28,8 +28,28 @@ type Event struct {
 
 	Audience *Audience // who hears it live; nil in pages
 	Leaving  uint64    // the number of the user for whom this is the last event of the log; 0: nobody; or Everybody
+	Veiled   bool      // its audience hears only that there is an event: see Registry.Live
 
 	header header
+}
+
+// A Veil hides something of an event from its audience.
+type Veil uint8
+
+// The veils, the thinnest first.
+const (
+	Unveiled Veil = iota
+	Unsigned      // it has no author, not even in the log
+	Veiled        // they get pb.Veiled in its place, and read the log if their Reach allows it
+)
+
+// Live returns an event as its audience receives it.
+func (r *Registry) Live(e *Event) *Event {
+	if !e.Veiled {
+		return e
+	}
+	body := &pb.Veiled{}
+	return &Event{Ref: e.Ref, Seq: e.Seq, Stamp: e.Stamp, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, Leaving: e.Leaving}
 }
 
 // Everybody, as the user of EmitLast, is all who hear the log. Nobody has it as their

@@ -34,6 +34,8 @@ type KindRules struct {
 	Member func(v *View, who Caller) (number uint32, knows bool)
 	// Audience returns who receives an event that is emitted now.
 	Audience func(v Viewer) *Audience
+	// Veil returns how much of an event that is emitted now its audience may not learn. nil: they may learn all.
+	Veil func(tx *Tx, body Message) Veil
 
 	// Expire deletes the messages in a range of the log, because the tenant no longer keeps them.
 	// It must emit an event that names the range. nil: these logs have no messages.

@@ -40,6 +40,7 @@ type Method struct {
 	to      protoreflect.FieldDescriptor // names the entity; nil: the caller
 	pair    protoreflect.FieldDescriptor // names the other user of a direct
 	state   protoreflect.FieldDescriptor // says what begins or ends; nil: nothing does
+	post    protoreflect.FieldDescriptor // the entity is the thread of this post; nil: it is none
 	kind    *KindRules                   // of the entity
 	creates bool
 	page    bool // the entity is the page of a user, whom `to` names
@@ -108,6 +109,11 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	if op.GetPair() != "" {
 		if m.pair = in.Fields().ByName(protoreflect.Name(op.GetPair())); m.pair == nil || m.pair.Kind() != protoreflect.StringKind {
 			return nil, fmt.Errorf("%s: %s has no string field %q", name, in.Name(), op.GetPair())
+		}
+	}
+	if op.GetThread() {
+		if m.post = in.Fields().ByName("seq"); m.post == nil || m.post.Kind() != protoreflect.Uint64Kind || m.to == nil {
+			return nil, fmt.Errorf("%s: a thread is named by to, and by a uint64 field seq", name)
 		}
 	}
 	retryable := in.Fields().ByName("request_id") != nil
@@ -247,6 +253,9 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 		id := c.Req.ProtoReflect().Get(m.to).Uint()
 		if id == 0 || id >= 1<<NumberBits {
 			return Ref{}, Errorf(Invalid, "%s must be a number from 1 to 2^%d - 1", m.to.Name(), NumberBits)
+		}
+		if m.post != nil {
+			id = secret.ThreadNumber(t, id, c.Req.ProtoReflect().Get(m.post).Uint())
 		}
 		return Ref{t, m.On, id}, nil
 	}

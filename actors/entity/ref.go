@@ -95,6 +95,11 @@ func (s Secret) DirectNumber(t Tenant, a, b string) uint64 {
 // PageNumber returns the number of a user's page.
 func (s Secret) PageNumber(t Tenant, user string) uint64 { return s.number("page", t, user) }
 
+// ThreadNumber returns the number of the thread of a post in a tribe or on a page.
+func (s Secret) ThreadNumber(t Tenant, above, post uint64) uint64 {
+	return s.number("thread", t, strconv.FormatUint(above, 10), strconv.FormatUint(post, 10))
+}
+
 // CreatedNumber returns the number of the entity that a request creates. It is the same for a
 // retry.
 func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {

@@ -184,6 +184,12 @@ func (tx *Tx) SignalUnsigned(users []uint64, body Message) {
 	e.By, e.header.by = "", 0
 }
 
+// SignalWatchers sends a signal without an author to the sessions that have the channel, whatever the audience is.
+func (tx *Tx) SignalWatchers(body Message) {
+	tx.SignalUnsigned(nil, body)
+	tx.signals[len(tx.signals)-1].Audience = WhoeverWatches
+}
+
 // EmitUnsigned is Emit for an event without an author.
 func (tx *Tx) EmitUnsigned(body Message) uint64 {
 	tx.unsigned = true
@@ -204,7 +210,12 @@ func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
 func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 	rules := tx.reg.kinds[tx.ref.Kind]
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx)}
-	if by := rules.Author(tx, tx.caller); by != 0 && !tx.unsigned {
+	veil := Unveiled
+	if rules.Veil != nil {
+		veil = rules.Veil(tx, body)
+	}
+	e.Veiled = veil == Veiled
+	if by := rules.Author(tx, tx.caller); by != 0 && !tx.unsigned && veil != Unsigned {
 		e.By, e.header.by = tx.caller.User, by
 	}
 	return e

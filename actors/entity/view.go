@@ -81,6 +81,11 @@ func (v *View) DirectNumber(a, b string) uint64 { return v.reg.secret.DirectNumb
 // PageNumber returns the number of a user's page.
 func (v *View) PageNumber(user string) uint64 { return v.reg.secret.PageNumber(v.ref.Tenant, user) }
 
+// ThreadNumber returns the number of the thread of a post.
+func (v *View) ThreadNumber(above, post uint64) uint64 {
+	return v.reg.secret.ThreadNumber(v.ref.Tenant, above, post)
+}
+
 // Seal returns 32 bytes that can only be computed from parts with the secret of the store. Use it
 // to recognise data that must not be stored as it is, such as phone numbers. Whoever has the whole
 // disk also has the secret, and can try all values that are possible.

@@ -6,7 +6,9 @@ import (
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
 	"kith/actors/feature/backend"
+	"kith/actors/feature/browsing"
 	"kith/actors/feature/channels"
+	"kith/actors/feature/comments"
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
 	"kith/actors/feature/devices"
@@ -27,6 +29,7 @@ import (
 	"kith/actors/feature/pins"
 	"kith/actors/feature/places"
 	"kith/actors/feature/polls"
+	"kith/actors/feature/posts"
 	"kith/actors/feature/presence"
 	"kith/actors/feature/privacy"
 	"kith/actors/feature/profiles"
@@ -62,6 +65,9 @@ var All = []entity.Feature{
 	polls.Feature,
 	reactions.Feature,
 	receipts.Feature,
+	posts.Feature,
+	comments.Feature,
+	browsing.Feature,
 	presence.Feature,
 	profiles.Feature,
 	marks.Feature,

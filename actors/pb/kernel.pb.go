@@ -200,6 +200,44 @@ func (*Unreadable) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{2}
 }
 
+// Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
+// Ask for the event: Posts.Get and Messages.History return it if it is for you.
+type Veiled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Veiled) Reset() {
+	*x = Veiled{}
+	mi := &file_actors_pb_kernel_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Veiled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Veiled) ProtoMessage() {}
+
+func (x *Veiled) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_kernel_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Veiled.ProtoReflect.Descriptor instead.
+func (*Veiled) Descriptor() ([]byte, []int) {
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{3}
+}
+
 // Log declares the table of events. Its rows have their own format: see
 // actors/entity/event.go.
 type Log struct {
@@ -210,7 +248,7 @@ type Log struct {
 
 func (x *Log) Reset() {
 	*x = Log{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[3]
+	mi := &file_actors_pb_kernel_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +260,7 @@ func (x *Log) String() string {
 func (*Log) ProtoMessage() {}
 
 func (x *Log) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[3]
+	mi := &file_actors_pb_kernel_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +273,7 @@ func (x *Log) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Log.ProtoReflect.Descriptor instead.
 func (*Log) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{3}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{4}
 }
 
 // Requested contains the reply to a command with a request id, unless an event in the log
@@ -254,7 +292,7 @@ type Requested struct {
 
 func (x *Requested) Reset() {
 	*x = Requested{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[4]
+	mi := &file_actors_pb_kernel_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -266,7 +304,7 @@ func (x *Requested) String() string {
 func (*Requested) ProtoMessage() {}
 
 func (x *Requested) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[4]
+	mi := &file_actors_pb_kernel_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -279,7 +317,7 @@ func (x *Requested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requested.ProtoReflect.Descriptor instead.
 func (*Requested) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{4}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Requested) GetRequest() uint32 {
@@ -314,7 +352,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[5]
+	mi := &file_actors_pb_kernel_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -326,7 +364,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[5]
+	mi := &file_actors_pb_kernel_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -339,7 +377,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{5}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Origin) GetStamp() uint64 {
@@ -359,7 +397,7 @@ type OutboxHead struct {
 
 func (x *OutboxHead) Reset() {
 	*x = OutboxHead{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[6]
+	mi := &file_actors_pb_kernel_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +409,7 @@ func (x *OutboxHead) String() string {
 func (*OutboxHead) ProtoMessage() {}
 
 func (x *OutboxHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[6]
+	mi := &file_actors_pb_kernel_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +422,7 @@ func (x *OutboxHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxHead.ProtoReflect.Descriptor instead.
 func (*OutboxHead) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{6}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OutboxHead) GetNumber() uint64 {
@@ -405,7 +443,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[7]
+	mi := &file_actors_pb_kernel_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +455,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[7]
+	mi := &file_actors_pb_kernel_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +468,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{7}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Heard) GetNumber() uint64 {
@@ -458,7 +496,7 @@ type Outbox struct {
 
 func (x *Outbox) Reset() {
 	*x = Outbox{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[8]
+	mi := &file_actors_pb_kernel_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +508,7 @@ func (x *Outbox) String() string {
 func (*Outbox) ProtoMessage() {}
 
 func (x *Outbox) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[8]
+	mi := &file_actors_pb_kernel_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +521,7 @@ func (x *Outbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outbox.ProtoReflect.Descriptor instead.
 func (*Outbox) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{8}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Outbox) GetMethod() string {
@@ -547,7 +585,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[9]
+	mi := &file_actors_pb_kernel_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +597,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[9]
+	mi := &file_actors_pb_kernel_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +610,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{9}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeadLetter) GetTell() *Outbox {
@@ -610,7 +648,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[10]
+	mi := &file_actors_pb_kernel_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +660,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[10]
+	mi := &file_actors_pb_kernel_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +673,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{10}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Timer) GetAt() int64 {
@@ -683,7 +721,7 @@ type Due struct {
 
 func (x *Due) Reset() {
 	*x = Due{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[11]
+	mi := &file_actors_pb_kernel_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +733,7 @@ func (x *Due) String() string {
 func (*Due) ProtoMessage() {}
 
 func (x *Due) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[11]
+	mi := &file_actors_pb_kernel_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +746,7 @@ func (x *Due) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Due.ProtoReflect.Descriptor instead.
 func (*Due) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{11}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{12}
 }
 
 // Floor contains the seq from which a log is complete, and the seq from which a client can
@@ -729,7 +767,7 @@ type Floor struct {
 
 func (x *Floor) Reset() {
 	*x = Floor{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[12]
+	mi := &file_actors_pb_kernel_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +779,7 @@ func (x *Floor) String() string {
 func (*Floor) ProtoMessage() {}
 
 func (x *Floor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[12]
+	mi := &file_actors_pb_kernel_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +792,7 @@ func (x *Floor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Floor.ProtoReflect.Descriptor instead.
 func (*Floor) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{12}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Floor) GetSeq() uint64 {
@@ -797,7 +835,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[13]
+	mi := &file_actors_pb_kernel_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +847,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[13]
+	mi := &file_actors_pb_kernel_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +860,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{13}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Past) GetThrough() uint64 {
@@ -860,7 +898,7 @@ type Stamped struct {
 
 func (x *Stamped) Reset() {
 	*x = Stamped{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[14]
+	mi := &file_actors_pb_kernel_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +910,7 @@ func (x *Stamped) String() string {
 func (*Stamped) ProtoMessage() {}
 
 func (x *Stamped) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[14]
+	mi := &file_actors_pb_kernel_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +923,7 @@ func (x *Stamped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stamped.ProtoReflect.Descriptor instead.
 func (*Stamped) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{14}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Stamped) GetStamp() uint64 {
@@ -964,7 +1002,7 @@ type Lag struct {
 
 func (x *Lag) Reset() {
 	*x = Lag{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -976,7 +1014,7 @@ func (x *Lag) String() string {
 func (*Lag) ProtoMessage() {}
 
 func (x *Lag) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[15]
+	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -989,7 +1027,7 @@ func (x *Lag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lag.ProtoReflect.Descriptor instead.
 func (*Lag) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{15}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Lag) GetFrom() int64 {
@@ -1027,7 +1065,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[16]
+	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1077,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[16]
+	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1090,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{16}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Progress) GetFollower() string {
@@ -1098,7 +1136,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[17]
+	mi := &file_actors_pb_kernel_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1148,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[17]
+	mi := &file_actors_pb_kernel_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1161,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{17}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Journal) GetTenants() []uint32 {
@@ -1175,7 +1213,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[18]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1225,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[18]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1238,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{18}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Inspection) GetAt() int64 {
@@ -1250,7 +1288,7 @@ type Tenanted struct {
 
 func (x *Tenanted) Reset() {
 	*x = Tenanted{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[19]
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1300,7 @@ func (x *Tenanted) String() string {
 func (*Tenanted) ProtoMessage() {}
 
 func (x *Tenanted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[19]
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1313,7 @@ func (x *Tenanted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenanted.ProtoReflect.Descriptor instead.
 func (*Tenanted) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{19}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Tenanted) GetNumber() uint32 {
@@ -1310,7 +1348,9 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b\x01\x10\x02\x18\x01\"\x18\n" +
 	"\n" +
 	"Unreadable:\n" +
-	"\x92\xb5\x18\x06\b\x02\x10\x02\x18\x01\"k\n" +
+	"\x92\xb5\x18\x06\b\x02\x10\x02\x18\x01\"\x14\n" +
+	"\x06Veiled:\n" +
+	"\x92\xb5\x18\x06\b\x03\x10\x02\x18\x01\"k\n" +
 	"\x03Log:d\x9a\xb5\x18`\b\x01\x1a%to deliver events and to keep history*\x1bconversations/<id>/messages0\x03@\x01J\x01\x01X\x02b\x0frecovery_window\"\xbe\x01\n" +
 	"\tRequested\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\aR\arequest\x12\x14\n" +
@@ -1405,33 +1445,34 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 	return file_actors_pb_kernel_proto_rawDescData
 }
 
-var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Event)(nil),      // 0: kith.v1.Event
 	(*Hole)(nil),       // 1: kith.v1.Hole
 	(*Unreadable)(nil), // 2: kith.v1.Unreadable
-	(*Log)(nil),        // 3: kith.v1.Log
-	(*Requested)(nil),  // 4: kith.v1.Requested
-	(*Origin)(nil),     // 5: kith.v1.Origin
-	(*OutboxHead)(nil), // 6: kith.v1.OutboxHead
-	(*Heard)(nil),      // 7: kith.v1.Heard
-	(*Outbox)(nil),     // 8: kith.v1.Outbox
-	(*DeadLetter)(nil), // 9: kith.v1.DeadLetter
-	(*Timer)(nil),      // 10: kith.v1.Timer
-	(*Due)(nil),        // 11: kith.v1.Due
-	(*Floor)(nil),      // 12: kith.v1.Floor
-	(*Past)(nil),       // 13: kith.v1.Past
-	(*Stamped)(nil),    // 14: kith.v1.Stamped
-	(*Lag)(nil),        // 15: kith.v1.Lag
-	(*Progress)(nil),   // 16: kith.v1.Progress
-	(*Journal)(nil),    // 17: kith.v1.Journal
-	(*Inspection)(nil), // 18: kith.v1.Inspection
-	(*Tenanted)(nil),   // 19: kith.v1.Tenanted
+	(*Veiled)(nil),     // 3: kith.v1.Veiled
+	(*Log)(nil),        // 4: kith.v1.Log
+	(*Requested)(nil),  // 5: kith.v1.Requested
+	(*Origin)(nil),     // 6: kith.v1.Origin
+	(*OutboxHead)(nil), // 7: kith.v1.OutboxHead
+	(*Heard)(nil),      // 8: kith.v1.Heard
+	(*Outbox)(nil),     // 9: kith.v1.Outbox
+	(*DeadLetter)(nil), // 10: kith.v1.DeadLetter
+	(*Timer)(nil),      // 11: kith.v1.Timer
+	(*Due)(nil),        // 12: kith.v1.Due
+	(*Floor)(nil),      // 13: kith.v1.Floor
+	(*Past)(nil),       // 14: kith.v1.Past
+	(*Stamped)(nil),    // 15: kith.v1.Stamped
+	(*Lag)(nil),        // 16: kith.v1.Lag
+	(*Progress)(nil),   // 17: kith.v1.Progress
+	(*Journal)(nil),    // 18: kith.v1.Journal
+	(*Inspection)(nil), // 19: kith.v1.Inspection
+	(*Tenanted)(nil),   // 20: kith.v1.Tenanted
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
-	8,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
-	16, // 1: kith.v1.Stamped.followers:type_name -> kith.v1.Progress
-	15, // 2: kith.v1.Stamped.lags:type_name -> kith.v1.Lag
+	9,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
+	17, // 1: kith.v1.Stamped.followers:type_name -> kith.v1.Progress
+	16, // 2: kith.v1.Stamped.lags:type_name -> kith.v1.Lag
 	3,  // [3:3] is the sub-list for method output_type
 	3,  // [3:3] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
@@ -1451,7 +1492,7 @@ func file_actors_pb_kernel_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_kernel_proto_rawDesc), len(file_actors_pb_kernel_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -21,12 +21,75 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Readers_Kind int32
+
+const (
+	Readers_KIND_UNSPECIFIED Readers_Kind = 0 // MEMBERS.
+	// Anybody, as long as the tribe is public. The posts of minors are only for members.
+	Readers_PUBLIC    Readers_Kind = 1
+	Readers_MEMBERS   Readers_Kind = 2 // Of the tribe; on a page, its followers.
+	Readers_FOLLOWERS Readers_Kind = 3 // Of the author.
+	Readers_FRIENDS   Readers_Kind = 4 // Of the author.
+	Readers_CHOSEN    Readers_Kind = 5
+	Readers_ONLY_ME   Readers_Kind = 6
+)
+
+// Enum value maps for Readers_Kind.
+var (
+	Readers_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "PUBLIC",
+		2: "MEMBERS",
+		3: "FOLLOWERS",
+		4: "FRIENDS",
+		5: "CHOSEN",
+		6: "ONLY_ME",
+	}
+	Readers_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"PUBLIC":           1,
+		"MEMBERS":          2,
+		"FOLLOWERS":        3,
+		"FRIENDS":          4,
+		"CHOSEN":           5,
+		"ONLY_ME":          6,
+	}
+)
+
+func (x Readers_Kind) Enum() *Readers_Kind {
+	p := new(Readers_Kind)
+	*p = x
+	return p
+}
+
+func (x Readers_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Readers_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_messages_messages_proto_enumTypes[0].Descriptor()
+}
+
+func (Readers_Kind) Type() protoreflect.EnumType {
+	return &file_actors_feature_messages_messages_proto_enumTypes[0]
+}
+
+func (x Readers_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Readers_Kind.Descriptor instead.
+func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
+}
+
 type SendRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
-	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"` // The message to which this one replies. Absent: none.
+	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`     // The message to which this one replies. Absent: none.
+	Readers        *Readers               `protobuf:"bytes,5,opt,name=readers,proto3" json:"readers,omitempty"` // Only for a post, in a tribe or on a page. Absent: all members.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -89,6 +152,67 @@ func (x *SendRequest) GetReply() *Reply {
 	return nil
 }
 
+func (x *SendRequest) GetReaders() *Readers {
+	if x != nil {
+		return x.Readers
+	}
+	return nil
+}
+
+// Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
+// belongs to them is decided at each reading: a former friend no longer reads what was for friends.
+type Readers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
+	UserIds       []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // For CHOSEN: up to 100 members.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Readers) Reset() {
+	*x = Readers{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Readers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Readers) ProtoMessage() {}
+
+func (x *Readers) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Readers.ProtoReflect.Descriptor instead.
+func (*Readers) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Readers) GetKind() Readers_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Readers_KIND_UNSPECIFIED
+}
+
+func (x *Readers) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
 type SendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -99,7 +223,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -111,7 +235,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -124,7 +248,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -154,7 +278,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +290,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +303,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -218,7 +342,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +354,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +367,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -283,7 +407,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +419,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +432,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -328,7 +452,7 @@ type LendRequest struct {
 
 func (x *LendRequest) Reset() {
 	*x = LendRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +464,7 @@ func (x *LendRequest) String() string {
 func (*LendRequest) ProtoMessage() {}
 
 func (x *LendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +477,7 @@ func (x *LendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LendRequest.ProtoReflect.Descriptor instead.
 func (*LendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LendRequest) GetConversationId() uint64 {
@@ -379,7 +503,7 @@ type LendResponse struct {
 
 func (x *LendResponse) Reset() {
 	*x = LendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +515,7 @@ func (x *LendResponse) String() string {
 func (*LendResponse) ProtoMessage() {}
 
 func (x *LendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +528,7 @@ func (x *LendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LendResponse.ProtoReflect.Descriptor instead.
 func (*LendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LendResponse) GetMessages() []*ForwardedMessage {
@@ -426,7 +550,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -438,7 +562,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -451,7 +575,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -492,7 +616,7 @@ type BoundRequest struct {
 
 func (x *BoundRequest) Reset() {
 	*x = BoundRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +628,7 @@ func (x *BoundRequest) String() string {
 func (*BoundRequest) ProtoMessage() {}
 
 func (x *BoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +641,7 @@ func (x *BoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundRequest.ProtoReflect.Descriptor instead.
 func (*BoundRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BoundRequest) GetConversationId() uint64 {
@@ -543,7 +667,7 @@ type BoundResponse struct {
 
 func (x *BoundResponse) Reset() {
 	*x = BoundResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +679,7 @@ func (x *BoundResponse) String() string {
 func (*BoundResponse) ProtoMessage() {}
 
 func (x *BoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +692,7 @@ func (x *BoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundResponse.ProtoReflect.Descriptor instead.
 func (*BoundResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BoundResponse) GetYes() bool {
@@ -587,7 +711,7 @@ type MayNameRequest struct {
 
 func (x *MayNameRequest) Reset() {
 	*x = MayNameRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +723,7 @@ func (x *MayNameRequest) String() string {
 func (*MayNameRequest) ProtoMessage() {}
 
 func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +736,7 @@ func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayNameRequest.ProtoReflect.Descriptor instead.
 func (*MayNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MayNameRequest) GetUserId() string {
@@ -631,7 +755,7 @@ type MayNameResponse struct {
 
 func (x *MayNameResponse) Reset() {
 	*x = MayNameResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +767,7 @@ func (x *MayNameResponse) String() string {
 func (*MayNameResponse) ProtoMessage() {}
 
 func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +780,7 @@ func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayNameResponse.ProtoReflect.Descriptor instead.
 func (*MayNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MayNameResponse) GetYes() bool {
@@ -676,7 +800,7 @@ type ForwardTakenRequest struct {
 
 func (x *ForwardTakenRequest) Reset() {
 	*x = ForwardTakenRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +812,7 @@ func (x *ForwardTakenRequest) String() string {
 func (*ForwardTakenRequest) ProtoMessage() {}
 
 func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +825,7 @@ func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardTakenRequest.ProtoReflect.Descriptor instead.
 func (*ForwardTakenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForwardTakenRequest) GetSeq() uint64 {
@@ -726,7 +850,7 @@ type ForwardTakenResponse struct {
 
 func (x *ForwardTakenResponse) Reset() {
 	*x = ForwardTakenResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +862,7 @@ func (x *ForwardTakenResponse) String() string {
 func (*ForwardTakenResponse) ProtoMessage() {}
 
 func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +875,7 @@ func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardTakenResponse.ProtoReflect.Descriptor instead.
 func (*ForwardTakenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 type TakeBackRequest struct {
@@ -764,7 +888,7 @@ type TakeBackRequest struct {
 
 func (x *TakeBackRequest) Reset() {
 	*x = TakeBackRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +900,7 @@ func (x *TakeBackRequest) String() string {
 func (*TakeBackRequest) ProtoMessage() {}
 
 func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +913,7 @@ func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TakeBackRequest) GetSeq() uint64 {
@@ -814,7 +938,7 @@ type TakeBackResponse struct {
 
 func (x *TakeBackResponse) Reset() {
 	*x = TakeBackResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +950,7 @@ func (x *TakeBackResponse) String() string {
 func (*TakeBackResponse) ProtoMessage() {}
 
 func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +963,7 @@ func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 type TakeBackPageRequest struct {
@@ -852,7 +976,7 @@ type TakeBackPageRequest struct {
 
 func (x *TakeBackPageRequest) Reset() {
 	*x = TakeBackPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +988,7 @@ func (x *TakeBackPageRequest) String() string {
 func (*TakeBackPageRequest) ProtoMessage() {}
 
 func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1001,7 @@ func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackPageRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TakeBackPageRequest) GetFrom() uint64 {
@@ -902,7 +1026,7 @@ type TakeBackPageResponse struct {
 
 func (x *TakeBackPageResponse) Reset() {
 	*x = TakeBackPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +1038,7 @@ func (x *TakeBackPageResponse) String() string {
 func (*TakeBackPageResponse) ProtoMessage() {}
 
 func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +1051,7 @@ func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackPageResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 type DisownPageRequest struct {
@@ -941,7 +1065,7 @@ type DisownPageRequest struct {
 
 func (x *DisownPageRequest) Reset() {
 	*x = DisownPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1077,7 @@ func (x *DisownPageRequest) String() string {
 func (*DisownPageRequest) ProtoMessage() {}
 
 func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1090,7 @@ func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisownPageRequest.ProtoReflect.Descriptor instead.
 func (*DisownPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DisownPageRequest) GetMember() uint32 {
@@ -998,7 +1122,7 @@ type DisownPageResponse struct {
 
 func (x *DisownPageResponse) Reset() {
 	*x = DisownPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1134,7 @@ func (x *DisownPageResponse) String() string {
 func (*DisownPageResponse) ProtoMessage() {}
 
 func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1147,7 @@ func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisownPageResponse.ProtoReflect.Descriptor instead.
 func (*DisownPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 type EditRequest struct {
@@ -1038,7 +1162,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1174,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1187,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1103,7 +1227,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1239,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1252,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1149,7 +1273,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1285,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1298,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1208,7 +1332,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1344,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1357,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1251,7 +1375,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1387,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1400,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 // MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time.
@@ -1295,7 +1419,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1431,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1444,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1383,7 +1507,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1395,7 +1519,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1408,7 +1532,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1440,7 +1564,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1576,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,7 +1589,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 // HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
@@ -1490,7 +1614,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1626,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1639,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1622,7 +1746,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1758,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1771,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1696,6 +1820,8 @@ type Content struct {
 	//	*Content_Custom
 	//	*Content_Album
 	//	*Content_Live
+	//	*Content_Post
+	//	*Content_SharedPost
 	Type          isContent_Type `protobuf_oneof:"type"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1703,7 +1829,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1841,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1854,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -1846,6 +1972,24 @@ func (x *Content) GetLive() *LiveLocation {
 	return nil
 }
 
+func (x *Content) GetPost() *Post {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Post); ok {
+			return x.Post
+		}
+	}
+	return nil
+}
+
+func (x *Content) GetSharedPost() *SharedPost {
+	if x != nil {
+		if x, ok := x.Type.(*Content_SharedPost); ok {
+			return x.SharedPost
+		}
+	}
+	return nil
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -1898,6 +2042,14 @@ type Content_Live struct {
 	Live *LiveLocation `protobuf:"bytes,13,opt,name=live,proto3,oneof"`
 }
 
+type Content_Post struct {
+	Post *Post `protobuf:"bytes,14,opt,name=post,proto3,oneof"`
+}
+
+type Content_SharedPost struct {
+	SharedPost *SharedPost `protobuf:"bytes,15,opt,name=shared_post,json=sharedPost,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -1922,6 +2074,10 @@ func (*Content_Album) isContent_Type() {}
 
 func (*Content_Live) isContent_Type() {}
 
+func (*Content_Post) isContent_Type() {}
+
+func (*Content_SharedPost) isContent_Type() {}
+
 type Text struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -1932,7 +2088,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2100,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2113,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Text) GetText() string {
@@ -1988,7 +2144,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2156,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2169,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2057,7 +2213,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2069,7 +2225,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2082,7 +2238,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Media) GetRef() string {
@@ -2120,7 +2276,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2288,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2301,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -2201,7 +2357,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2369,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2382,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2264,7 +2420,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2276,7 +2432,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2289,7 +2445,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2345,7 +2501,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2513,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2526,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -2387,6 +2543,121 @@ func (x *Album) GetCaption() string {
 	return ""
 }
 
+// A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
+// be sent in a tribe or on a page, where all other types of content are posts, too.
+type Post struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          *Text                  `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Items         []*Album_Item          `protobuf:"bytes,2,rep,name=items,proto3" json:"items,omitempty"`
+	Link          *Link                  `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Post) Reset() {
+	*x = Post{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Post) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Post) ProtoMessage() {}
+
+func (x *Post) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Post.ProtoReflect.Descriptor instead.
+func (*Post) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *Post) GetText() *Text {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *Post) GetItems() []*Album_Item {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Post) GetLink() *Link {
+	if x != nil {
+		return x.Link
+	}
+	return nil
+}
+
+// A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them.
+type SharedPost struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SharedPost) Reset() {
+	*x = SharedPost{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedPost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedPost) ProtoMessage() {}
+
+func (x *SharedPost) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
+func (*SharedPost) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *SharedPost) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SharedPost) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 type File struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
@@ -2398,7 +2669,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2681,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2694,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2458,7 +2729,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +2741,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +2754,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2519,7 +2790,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2802,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2815,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Link) GetUrl() string {
@@ -2587,7 +2858,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2870,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +2883,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -2654,7 +2925,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2937,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2950,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -2700,7 +2971,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2983,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2996,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Contact) GetName() string {
@@ -2759,7 +3030,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2771,7 +3042,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2784,7 +3055,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Custom) GetType() string {
@@ -2815,7 +3086,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +3098,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +3111,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -2887,7 +3158,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3170,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3183,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -3010,7 +3281,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3293,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3306,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -3055,7 +3326,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3338,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3351,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -3108,7 +3379,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3391,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3404,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -3163,7 +3434,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3175,7 +3446,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3188,7 +3459,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3215,7 +3486,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3498,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3511,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3262,7 +3533,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3545,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3558,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3317,7 +3588,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3600,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3613,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -3390,13 +3661,27 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xa7\x01\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xd3\x01\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
-	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\"0\n" +
+	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
+	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\"\xbb\x01\n" +
+	"\aReaders\x12)\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x19\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\"j\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06PUBLIC\x10\x01\x12\v\n" +
+	"\aMEMBERS\x10\x02\x12\r\n" +
+	"\tFOLLOWERS\x10\x03\x12\v\n" +
+	"\aFRIENDS\x10\x04\x12\n" +
+	"\n" +
+	"\x06CHOSEN\x10\x05\x12\v\n" +
+	"\aONLY_ME\x10\x06\"0\n" +
 	"\fSendResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\"_\n" +
@@ -3493,7 +3778,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x8b\x04\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xe8\x04\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -3507,7 +3792,10 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06custom\x18\n" +
 	" \x01(\v2\x0f.kith.v1.CustomH\x00R\x06custom\x12&\n" +
 	"\x05album\x18\f \x01(\v2\x0e.kith.v1.AlbumH\x00R\x05album\x12+\n" +
-	"\x04live\x18\r \x01(\v2\x15.kith.v1.LiveLocationH\x00R\x04liveB\x06\n" +
+	"\x04live\x18\r \x01(\v2\x15.kith.v1.LiveLocationH\x00R\x04live\x12#\n" +
+	"\x04post\x18\x0e \x01(\v2\r.kith.v1.PostH\x00R\x04post\x126\n" +
+	"\vshared_post\x18\x0f \x01(\v2\x13.kith.v1.SharedPostH\x00R\n" +
+	"sharedPostB\x06\n" +
 	"\x04typeJ\x04\b\v\x10\f\"K\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
@@ -3548,7 +3836,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04Item\x12&\n" +
 	"\x05image\x18\x01 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
 	"\x05video\x18\x02 \x01(\v2\x0e.kith.v1.VideoH\x00R\x05videoB\x06\n" +
-	"\x04type\"Z\n" +
+	"\x04type\"w\n" +
+	"\x04Post\x12!\n" +
+	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextR\x04text\x12)\n" +
+	"\x05items\x18\x02 \x03(\v2\x13.kith.v1.Album.ItemR\x05items\x12!\n" +
+	"\x04link\x18\x03 \x01(\v2\r.kith.v1.LinkR\x04link\"G\n" +
+	"\n" +
+	"SharedPost\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"Z\n" +
 	"\x04File\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -3644,134 +3940,146 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
-	(*SendRequest)(nil),           // 0: kith.v1.SendRequest
-	(*SendResponse)(nil),          // 1: kith.v1.SendResponse
-	(*Reply)(nil),                 // 2: kith.v1.Reply
-	(*ForwardRequest)(nil),        // 3: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),       // 4: kith.v1.ForwardResponse
-	(*LendRequest)(nil),           // 5: kith.v1.LendRequest
-	(*LendResponse)(nil),          // 6: kith.v1.LendResponse
-	(*ForwardedMessage)(nil),      // 7: kith.v1.ForwardedMessage
-	(*BoundRequest)(nil),          // 8: kith.v1.BoundRequest
-	(*BoundResponse)(nil),         // 9: kith.v1.BoundResponse
-	(*MayNameRequest)(nil),        // 10: kith.v1.MayNameRequest
-	(*MayNameResponse)(nil),       // 11: kith.v1.MayNameResponse
-	(*ForwardTakenRequest)(nil),   // 12: kith.v1.ForwardTakenRequest
-	(*ForwardTakenResponse)(nil),  // 13: kith.v1.ForwardTakenResponse
-	(*TakeBackRequest)(nil),       // 14: kith.v1.TakeBackRequest
-	(*TakeBackResponse)(nil),      // 15: kith.v1.TakeBackResponse
-	(*TakeBackPageRequest)(nil),   // 16: kith.v1.TakeBackPageRequest
-	(*TakeBackPageResponse)(nil),  // 17: kith.v1.TakeBackPageResponse
-	(*DisownPageRequest)(nil),     // 18: kith.v1.DisownPageRequest
-	(*DisownPageResponse)(nil),    // 19: kith.v1.DisownPageResponse
-	(*EditRequest)(nil),           // 20: kith.v1.EditRequest
-	(*EditResponse)(nil),          // 21: kith.v1.EditResponse
-	(*RevokeRequest)(nil),         // 22: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),        // 23: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),  // 24: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil), // 25: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),         // 26: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),        // 27: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),        // 28: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 29: kith.v1.HistoryResponse
-	(*Content)(nil),               // 30: kith.v1.Content
-	(*Text)(nil),                  // 31: kith.v1.Text
-	(*TextEntity)(nil),            // 32: kith.v1.TextEntity
-	(*Media)(nil),                 // 33: kith.v1.Media
-	(*Image)(nil),                 // 34: kith.v1.Image
-	(*Voice)(nil),                 // 35: kith.v1.Voice
-	(*Video)(nil),                 // 36: kith.v1.Video
-	(*Album)(nil),                 // 37: kith.v1.Album
-	(*File)(nil),                  // 38: kith.v1.File
-	(*Sticker)(nil),               // 39: kith.v1.Sticker
-	(*Link)(nil),                  // 40: kith.v1.Link
-	(*Location)(nil),              // 41: kith.v1.Location
-	(*LiveLocation)(nil),          // 42: kith.v1.LiveLocation
-	(*Contact)(nil),               // 43: kith.v1.Contact
-	(*Custom)(nil),                // 44: kith.v1.Custom
-	(*Forwarded)(nil),             // 45: kith.v1.Forwarded
-	(*MessageSent)(nil),           // 46: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),       // 47: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),         // 48: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),         // 49: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),         // 50: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 51: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 52: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 53: kith.v1.Album.Item
-	(*Event)(nil),                 // 54: kith.v1.Event
+	(Readers_Kind)(0),             // 0: kith.v1.Readers.Kind
+	(*SendRequest)(nil),           // 1: kith.v1.SendRequest
+	(*Readers)(nil),               // 2: kith.v1.Readers
+	(*SendResponse)(nil),          // 3: kith.v1.SendResponse
+	(*Reply)(nil),                 // 4: kith.v1.Reply
+	(*ForwardRequest)(nil),        // 5: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),       // 6: kith.v1.ForwardResponse
+	(*LendRequest)(nil),           // 7: kith.v1.LendRequest
+	(*LendResponse)(nil),          // 8: kith.v1.LendResponse
+	(*ForwardedMessage)(nil),      // 9: kith.v1.ForwardedMessage
+	(*BoundRequest)(nil),          // 10: kith.v1.BoundRequest
+	(*BoundResponse)(nil),         // 11: kith.v1.BoundResponse
+	(*MayNameRequest)(nil),        // 12: kith.v1.MayNameRequest
+	(*MayNameResponse)(nil),       // 13: kith.v1.MayNameResponse
+	(*ForwardTakenRequest)(nil),   // 14: kith.v1.ForwardTakenRequest
+	(*ForwardTakenResponse)(nil),  // 15: kith.v1.ForwardTakenResponse
+	(*TakeBackRequest)(nil),       // 16: kith.v1.TakeBackRequest
+	(*TakeBackResponse)(nil),      // 17: kith.v1.TakeBackResponse
+	(*TakeBackPageRequest)(nil),   // 18: kith.v1.TakeBackPageRequest
+	(*TakeBackPageResponse)(nil),  // 19: kith.v1.TakeBackPageResponse
+	(*DisownPageRequest)(nil),     // 20: kith.v1.DisownPageRequest
+	(*DisownPageResponse)(nil),    // 21: kith.v1.DisownPageResponse
+	(*EditRequest)(nil),           // 22: kith.v1.EditRequest
+	(*EditResponse)(nil),          // 23: kith.v1.EditResponse
+	(*RevokeRequest)(nil),         // 24: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),        // 25: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),  // 26: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil), // 27: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),         // 28: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),        // 29: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),        // 30: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 31: kith.v1.HistoryResponse
+	(*Content)(nil),               // 32: kith.v1.Content
+	(*Text)(nil),                  // 33: kith.v1.Text
+	(*TextEntity)(nil),            // 34: kith.v1.TextEntity
+	(*Media)(nil),                 // 35: kith.v1.Media
+	(*Image)(nil),                 // 36: kith.v1.Image
+	(*Voice)(nil),                 // 37: kith.v1.Voice
+	(*Video)(nil),                 // 38: kith.v1.Video
+	(*Album)(nil),                 // 39: kith.v1.Album
+	(*Post)(nil),                  // 40: kith.v1.Post
+	(*SharedPost)(nil),            // 41: kith.v1.SharedPost
+	(*File)(nil),                  // 42: kith.v1.File
+	(*Sticker)(nil),               // 43: kith.v1.Sticker
+	(*Link)(nil),                  // 44: kith.v1.Link
+	(*Location)(nil),              // 45: kith.v1.Location
+	(*LiveLocation)(nil),          // 46: kith.v1.LiveLocation
+	(*Contact)(nil),               // 47: kith.v1.Contact
+	(*Custom)(nil),                // 48: kith.v1.Custom
+	(*Forwarded)(nil),             // 49: kith.v1.Forwarded
+	(*MessageSent)(nil),           // 50: kith.v1.MessageSent
+	(*ForwardedCopies)(nil),       // 51: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),         // 52: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),         // 53: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),         // 54: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 55: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 56: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 57: kith.v1.Album.Item
+	(*Event)(nil),                 // 58: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	30, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	2,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
-	7,  // 2: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
-	30, // 3: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	45, // 4: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	48, // 5: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
-	30, // 6: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	54, // 7: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	31, // 8: kith.v1.Content.text:type_name -> kith.v1.Text
-	34, // 9: kith.v1.Content.image:type_name -> kith.v1.Image
-	35, // 10: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	36, // 11: kith.v1.Content.video:type_name -> kith.v1.Video
-	38, // 12: kith.v1.Content.file:type_name -> kith.v1.File
-	39, // 13: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	40, // 14: kith.v1.Content.link:type_name -> kith.v1.Link
-	41, // 15: kith.v1.Content.location:type_name -> kith.v1.Location
-	43, // 16: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	44, // 17: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	37, // 18: kith.v1.Content.album:type_name -> kith.v1.Album
-	42, // 19: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	32, // 20: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	33, // 21: kith.v1.Image.media:type_name -> kith.v1.Media
-	33, // 22: kith.v1.Voice.media:type_name -> kith.v1.Media
-	33, // 23: kith.v1.Video.media:type_name -> kith.v1.Media
-	34, // 24: kith.v1.Video.poster:type_name -> kith.v1.Image
-	53, // 25: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	33, // 26: kith.v1.File.media:type_name -> kith.v1.Media
-	33, // 27: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	33, // 28: kith.v1.Link.media:type_name -> kith.v1.Media
-	30, // 29: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	46, // 30: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	45, // 31: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	48, // 32: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	46, // 33: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	34, // 34: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	36, // 35: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	0,  // 36: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	20, // 37: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	22, // 38: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	26, // 39: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	3,  // 40: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	5,  // 41: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	8,  // 42: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
-	10, // 43: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	12, // 44: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	14, // 45: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	16, // 46: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	18, // 47: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	24, // 48: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	28, // 49: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	1,  // 50: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	21, // 51: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	23, // 52: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	27, // 53: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	4,  // 54: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	6,  // 55: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	9,  // 56: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
-	11, // 57: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	13, // 58: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	15, // 59: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	17, // 60: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	19, // 61: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	25, // 62: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	29, // 63: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	50, // [50:64] is the sub-list for method output_type
-	36, // [36:50] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	32, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	4,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	2,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
+	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	9,  // 4: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
+	32, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	49, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	52, // 7: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	32, // 8: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	58, // 9: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	33, // 10: kith.v1.Content.text:type_name -> kith.v1.Text
+	36, // 11: kith.v1.Content.image:type_name -> kith.v1.Image
+	37, // 12: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	38, // 13: kith.v1.Content.video:type_name -> kith.v1.Video
+	42, // 14: kith.v1.Content.file:type_name -> kith.v1.File
+	43, // 15: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	44, // 16: kith.v1.Content.link:type_name -> kith.v1.Link
+	45, // 17: kith.v1.Content.location:type_name -> kith.v1.Location
+	47, // 18: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	48, // 19: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	39, // 20: kith.v1.Content.album:type_name -> kith.v1.Album
+	46, // 21: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	40, // 22: kith.v1.Content.post:type_name -> kith.v1.Post
+	41, // 23: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	34, // 24: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	35, // 25: kith.v1.Image.media:type_name -> kith.v1.Media
+	35, // 26: kith.v1.Voice.media:type_name -> kith.v1.Media
+	35, // 27: kith.v1.Video.media:type_name -> kith.v1.Media
+	36, // 28: kith.v1.Video.poster:type_name -> kith.v1.Image
+	57, // 29: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	33, // 30: kith.v1.Post.text:type_name -> kith.v1.Text
+	57, // 31: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	44, // 32: kith.v1.Post.link:type_name -> kith.v1.Link
+	35, // 33: kith.v1.File.media:type_name -> kith.v1.Media
+	35, // 34: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	35, // 35: kith.v1.Link.media:type_name -> kith.v1.Media
+	32, // 36: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	50, // 37: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	49, // 38: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	52, // 39: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	50, // 40: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	36, // 41: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	38, // 42: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	1,  // 43: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	22, // 44: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	24, // 45: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	28, // 46: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	5,  // 47: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	7,  // 48: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
+	10, // 49: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
+	12, // 50: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
+	14, // 51: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
+	16, // 52: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
+	18, // 53: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
+	20, // 54: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	26, // 55: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	30, // 56: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	3,  // 57: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	23, // 58: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	25, // 59: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	29, // 60: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	6,  // 61: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	8,  // 62: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	11, // 63: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
+	13, // 64: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	15, // 65: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	17, // 66: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	19, // 67: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	21, // 68: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	27, // 69: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	31, // 70: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	57, // [57:71] is the sub-list for method output_type
+	43, // [43:57] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -3781,13 +4089,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[28].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[29].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[30].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[31].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -3800,8 +4108,10 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Custom)(nil),
 		(*Content_Album)(nil),
 		(*Content_Live)(nil),
+		(*Content_Post)(nil),
+		(*Content_SharedPost)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[53].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[56].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -3810,13 +4120,14 @@ func file_actors_feature_messages_messages_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   54,
+			NumEnums:      1,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_actors_feature_messages_messages_proto_goTypes,
 		DependencyIndexes: file_actors_feature_messages_messages_proto_depIdxs,
+		EnumInfos:         file_actors_feature_messages_messages_proto_enumTypes,
 		MessageInfos:      file_actors_feature_messages_messages_proto_msgTypes,
 	}.Build()
 	File_actors_feature_messages_messages_proto = out.File

@@ -435,7 +435,10 @@ type Op struct {
 	BorrowsKib uint32 `protobuf:"varint,16,opt,name=borrows_kib,json=borrowsKib,proto3" json:"borrows_kib,omitempty"`
 	// The command has no request_id, because its request could be guessed from the hash that is kept to
 	// recognise a retry. It must do no harm to run it twice.
-	Unnoted       bool `protobuf:"varint,17,opt,name=unnoted,proto3" json:"unnoted,omitempty"`
+	Unnoted bool `protobuf:"varint,17,opt,name=unnoted,proto3" json:"unnoted,omitempty"`
+	// The entity is the thread of a post, a CONVERSATION. `to` names the tribe or the page, and the field `seq` the
+	// post. The method must check whether the thread exists yet.
+	Thread        bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -585,6 +588,13 @@ func (x *Op) GetBorrowsKib() uint32 {
 func (x *Op) GetUnnoted() bool {
 	if x != nil {
 		return x.Unnoted
+	}
+	return false
+}
+
+func (x *Op) GetThread() bool {
+	if x != nil {
+		return x.Thread
 	}
 	return false
 }
@@ -897,7 +907,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb2\x04\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xca\x04\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -917,7 +927,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\x12\x1f\n" +
 	"\vborrows_kib\x18\x10 \x01(\rR\n" +
 	"borrowsKib\x12\x18\n" +
-	"\aunnoted\x18\x11 \x01(\bR\aunnoted\"e\n" +
+	"\aunnoted\x18\x11 \x01(\bR\aunnoted\x12\x16\n" +
+	"\x06thread\x18\x12 \x01(\bR\x06thread\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

@@ -41,6 +41,7 @@ func (m *Op) CloneVT() *Op {
 	r.AsUser = m.AsUser
 	r.BorrowsKib = m.BorrowsKib
 	r.Unnoted = m.Unnoted
+	r.Thread = m.Thread
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -136,6 +137,18 @@ func (m *Op) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Thread {
+		i--
+		if m.Thread {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
 	}
 	if m.Unnoted {
 		i--
@@ -511,6 +524,9 @@ func (m *Op) SizeVT() (n int) {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.BorrowsKib))
 	}
 	if m.Unnoted {
+		n += 3
+	}
+	if m.Thread {
 		n += 3
 	}
 	n += len(m.unknownFields)
@@ -981,6 +997,26 @@ func (m *Op) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Unnoted = bool(v != 0)
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Thread", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Thread = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

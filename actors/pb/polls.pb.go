@@ -31,7 +31,8 @@ type CreatePollRequest struct {
 	Multiple       bool                   `protobuf:"varint,6,opt,name=multiple,proto3" json:"multiple,omitempty"`   // A person can vote for more than one option.
 	Quiz           *PollQuiz              `protobuf:"bytes,7,opt,name=quiz,proto3" json:"quiz,omitempty"`            // The correct option, if the poll is a quiz.
 	// The poll closes after this time; 0: it stays open until somebody closes it.
-	Seconds       uint32 `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Seconds       uint32   `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Readers       *Readers `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"` // As in SendRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +121,13 @@ func (x *CreatePollRequest) GetSeconds() uint32 {
 		return x.Seconds
 	}
 	return 0
+}
+
+func (x *CreatePollRequest) GetReaders() *Readers {
+	if x != nil {
+		return x.Readers
+	}
+	return nil
 }
 
 // PollQuiz contains the correct option of a quiz and an explanation. People who have voted can
@@ -1245,7 +1253,7 @@ var File_actors_feature_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/polls/polls.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8c\x02\n" +
+	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xb8\x02\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1255,7 +1263,8 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\tanonymous\x18\x05 \x01(\bR\tanonymous\x12\x1a\n" +
 	"\bmultiple\x18\x06 \x01(\bR\bmultiple\x12%\n" +
 	"\x04quiz\x18\a \x01(\v2\x11.kith.v1.PollQuizR\x04quiz\x12\x18\n" +
-	"\aseconds\x18\b \x01(\rR\aseconds\"D\n" +
+	"\aseconds\x18\b \x01(\rR\aseconds\x12*\n" +
+	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\"D\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12 \n" +
 	"\vexplanation\x18\x02 \x01(\tR\vexplanation\"6\n" +
@@ -1372,32 +1381,34 @@ var file_actors_feature_polls_polls_proto_goTypes = []any{
 	(*Poll)(nil),                // 18: kith.v1.Poll
 	(*PollTally)(nil),           // 19: kith.v1.PollTally
 	(*PollVote)(nil),            // 20: kith.v1.PollVote
+	(*Readers)(nil),             // 21: kith.v1.Readers
 }
 var file_actors_feature_polls_polls_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.CreatePollRequest.quiz:type_name -> kith.v1.PollQuiz
-	11, // 1: kith.v1.ListPollsResponse.polls:type_name -> kith.v1.PollItem
-	12, // 2: kith.v1.PollItem.result:type_name -> kith.v1.PollResult
-	1,  // 3: kith.v1.PollItem.solution:type_name -> kith.v1.PollQuiz
-	15, // 4: kith.v1.PollVotersResponse.voters:type_name -> kith.v1.PollVoter
-	1,  // 5: kith.v1.Poll.quiz:type_name -> kith.v1.PollQuiz
-	12, // 6: kith.v1.PollTally.result:type_name -> kith.v1.PollResult
-	0,  // 7: kith.v1.Polls.Create:input_type -> kith.v1.CreatePollRequest
-	3,  // 8: kith.v1.Polls.Vote:input_type -> kith.v1.PollVoteRequest
-	5,  // 9: kith.v1.Polls.Close:input_type -> kith.v1.ClosePollRequest
-	7,  // 10: kith.v1.Polls.TimeOut:input_type -> kith.v1.PollTimeOutRequest
-	9,  // 11: kith.v1.Polls.List:input_type -> kith.v1.ListPollsRequest
-	13, // 12: kith.v1.Polls.Voters:input_type -> kith.v1.PollVotersRequest
-	2,  // 13: kith.v1.Polls.Create:output_type -> kith.v1.CreatePollResponse
-	4,  // 14: kith.v1.Polls.Vote:output_type -> kith.v1.PollVoteResponse
-	6,  // 15: kith.v1.Polls.Close:output_type -> kith.v1.ClosePollResponse
-	8,  // 16: kith.v1.Polls.TimeOut:output_type -> kith.v1.PollTimeOutResponse
-	10, // 17: kith.v1.Polls.List:output_type -> kith.v1.ListPollsResponse
-	14, // 18: kith.v1.Polls.Voters:output_type -> kith.v1.PollVotersResponse
-	13, // [13:19] is the sub-list for method output_type
-	7,  // [7:13] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	21, // 1: kith.v1.CreatePollRequest.readers:type_name -> kith.v1.Readers
+	11, // 2: kith.v1.ListPollsResponse.polls:type_name -> kith.v1.PollItem
+	12, // 3: kith.v1.PollItem.result:type_name -> kith.v1.PollResult
+	1,  // 4: kith.v1.PollItem.solution:type_name -> kith.v1.PollQuiz
+	15, // 5: kith.v1.PollVotersResponse.voters:type_name -> kith.v1.PollVoter
+	1,  // 6: kith.v1.Poll.quiz:type_name -> kith.v1.PollQuiz
+	12, // 7: kith.v1.PollTally.result:type_name -> kith.v1.PollResult
+	0,  // 8: kith.v1.Polls.Create:input_type -> kith.v1.CreatePollRequest
+	3,  // 9: kith.v1.Polls.Vote:input_type -> kith.v1.PollVoteRequest
+	5,  // 10: kith.v1.Polls.Close:input_type -> kith.v1.ClosePollRequest
+	7,  // 11: kith.v1.Polls.TimeOut:input_type -> kith.v1.PollTimeOutRequest
+	9,  // 12: kith.v1.Polls.List:input_type -> kith.v1.ListPollsRequest
+	13, // 13: kith.v1.Polls.Voters:input_type -> kith.v1.PollVotersRequest
+	2,  // 14: kith.v1.Polls.Create:output_type -> kith.v1.CreatePollResponse
+	4,  // 15: kith.v1.Polls.Vote:output_type -> kith.v1.PollVoteResponse
+	6,  // 16: kith.v1.Polls.Close:output_type -> kith.v1.ClosePollResponse
+	8,  // 17: kith.v1.Polls.TimeOut:output_type -> kith.v1.PollTimeOutResponse
+	10, // 18: kith.v1.Polls.List:output_type -> kith.v1.ListPollsResponse
+	14, // 19: kith.v1.Polls.Voters:output_type -> kith.v1.PollVotersResponse
+	14, // [14:20] is the sub-list for method output_type
+	8,  // [8:14] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_polls_polls_proto_init() }
@@ -1405,6 +1416,7 @@ func file_actors_feature_polls_polls_proto_init() {
 	if File_actors_feature_polls_polls_proto != nil {
 		return
 	}
+	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -31,6 +31,7 @@ func (m *CreatePollRequest) CloneVT() *CreatePollRequest {
 	r.Multiple = m.Multiple
 	r.Quiz = m.Quiz.CloneVT()
 	r.Seconds = m.Seconds
+	r.Readers = m.Readers.CloneVT()
 	if rhs := m.Options; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -488,6 +489,16 @@ func (m *CreatePollRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Readers != nil {
+		size, err := m.Readers.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x4a
 	}
 	if m.Seconds != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Seconds))
@@ -1665,6 +1676,10 @@ func (m *CreatePollRequest) SizeVT() (n int) {
 	if m.Seconds != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Seconds))
 	}
+	if m.Readers != nil {
+		l = m.Readers.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2298,6 +2313,42 @@ func (m *CreatePollRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Readers", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Readers == nil {
+				m.Readers = &Readers{}
+			}
+			if err := m.Readers.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -77,6 +77,18 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	return Decision{allowed, reason, audience, 0}
 }
 
+// MayRead is May for a post or a comment of the user, which has an audience of its own. Whether the reader is a member, a
+// follower or chosen is known elsewhere. PUBLIC means that they are a stranger there.
+func MayRead(v entity.Viewer, reader entity.Caller, kind pb.Readers_Kind) bool {
+	switch {
+	case IsErased(v) || HasBlocked(v, reader) || hasPosed(v, reader):
+		return false
+	case kind == pb.Readers_PUBLIC:
+		return !Minor(v)
+	}
+	return kind != pb.Readers_FRIENDS || IsFriend(v, reader)
+}
+
 // wavedIn reports whether the user and somebody have waved at each other, and that allows an act. It ends
 // when the user leaves them out of Nearby, for then the encounter is in no list from which they could forget it.
 func wavedIn(v entity.Viewer, other entity.Caller, act pb.Act) bool {

@@ -108,9 +108,13 @@ func (s *Session) positioned(all []entity.Position) {
 	defer s.caught()
 	s.mu.Lock()
 	defer s.unlock()
-	s.reading = false
+	stale := s.stale
+	s.reading, s.stale = false, false
 	if s.state != connected {
 		return
+	}
+	if stale {
+		defer s.doubtWatched()
 	}
 	for _, p := range all {
 		c := s.find(p.Ref)

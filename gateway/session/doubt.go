@@ -9,6 +9,11 @@ import (
 // of that log ends the channel. Instead, whatever may have changed the answer makes the session doubt the channel: it
 // passes no signals until its position has been read again, and ends if there is none.
 
+// recheckEvery is the number of signals of a busy thread, one a second, after which a session checks its channel without
+// a reason. That is for changes which name nobody, such as a tribe that is no longer public. Meanwhile the client
+// learns only how many comments there are. Sessions take turns, so that 20,000 do not check at once.
+const recheckEvery = 30
+
 // doubtBlocked lets somebody who was just blocked find out what they may still watch. Their own log says nothing.
 func (h *Hub) doubtBlocked(e *entity.Event) {
 	blocked, ok := e.Body.(*pb.PersonBlocked)
@@ -36,10 +41,17 @@ func (s *Session) doubtWatched() {
 
 // heedSignal reacts to a signal that was passed to the session. The caller holds mu.
 func (s *Session) heedSignal(e *entity.Event, named bool) {
-	if _, changed := e.Body.(*pb.AccessChanged); changed && named {
-		s.doubtWatched()
-	} else if changed {
-		s.doubt(s.find(e.Ref))
+	switch e.Body.(type) {
+	case *pb.AccessChanged:
+		if named {
+			s.doubtWatched()
+		} else {
+			s.doubt(s.find(e.Ref))
+		}
+	case *pb.Commented:
+		if (uint64(e.At)/1000+s.caller.Number)%recheckEvery == 0 {
+			s.doubt(s.find(e.Ref))
+		}
 	}
 }
 
@@ -47,5 +59,6 @@ func (s *Session) heedSignal(e *entity.Event, named bool) {
 func (s *Session) doubt(c *channel) {
 	if c != nil && c.watched && !c.ending {
 		c.doubted, s.behind = true, true
+		s.stale = s.stale || s.reading
 	}
 }

@@ -110,7 +110,7 @@ func (h *Hub) Published(e *entity.Event) {
 	if notes(e) {
 		h.people.note(userKey{e.Ref.Tenant, e.Ref.ID})
 	}
-	p := publication{hub: h, event: e}
+	p := publication{hub: h, event: h.Registry.Live(e)}
 	for _, number := range e.Audience.Users {
 		for _, s := range h.sessions(userKey{e.Ref.Tenant, number}) {
 			p.tell(s, true)

@@ -246,7 +246,7 @@ func (p *people) note(k userKey) {
 // only these frequent events certainly do not.
 func notes(e *entity.Event) bool {
 	switch e.Body.(type) {
-	case *pb.DialogChanged, *pb.MessagesHidden, *pb.Mentioned:
+	case *pb.DialogChanged, *pb.MessagesHidden, *pb.Mentioned, *pb.ActivityChanged, *pb.FavouritesChanged:
 		return false
 	}
 	return e.Ref.Kind == pb.Kind_USER && e.Seq != 0

@@ -40,6 +40,7 @@ type Session struct {
 	mu      sync.Mutex
 	state   state
 	reading bool  // a read of logs is in progress
+	stale   bool  // a doubt has come during that read, so positions from it do not answer it
 	behind  bool  // a channel may lag, be fresh, ending or doubted
 	page    uint8 // how many events the next read requests
 	dialect wire.Dialect

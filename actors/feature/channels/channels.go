@@ -65,8 +65,8 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 
 // requirePosts returns an error if the conversation has no posts, whose views are counted.
 func requirePosts(v entity.Viewer) error {
-	if !conversation.HidesMembers(v) {
-		return entity.Errorf(entity.Invalid, "only the posts of channels and pages have views")
+	if !conversation.HidesMembers(v) && !conversation.HasPosts(v) {
+		return entity.Errorf(entity.Invalid, "only the posts of channels, tribes and pages have views")
 	}
 	return nil
 }

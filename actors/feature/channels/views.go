@@ -30,6 +30,8 @@ const (
 	// seqs. The sums read at most one row for each seq between them. A page of history is
 	// only longer if about ten people left the channel after each post.
 	maxSpan = 1024
+	// leastViews is the smallest number of views that a tribe shows. Its members know each other, and could tell who that was.
+	leastViews = 5
 )
 
 func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
@@ -124,7 +126,11 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 			sum += sumOf(v, 0, seq, summed)
 		}
 		summed = seq
-		resp.Posts = append(resp.Posts, &pb.PostViews{Seq: seq, Views: uint32(sum)})
+		post := &pb.PostViews{Seq: seq, Views: uint32(sum)}
+		if conversation.ForFewer(v, seq) || conversation.ReadOneByOne(v) && sum < leastViews {
+			post.Views = 0 // Those who scroll past a post that is not for them are in the sum, too.
+		}
+		resp.Posts = append(resp.Posts, post)
 	}
 	slices.Reverse(resp.Posts)
 	return resp, nil

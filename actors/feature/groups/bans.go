@@ -9,7 +9,6 @@ import (
 // A person who was removed is banned. They cannot join again until an admin invites them or
 // lifts the ban. A person who left by themselves is not banned.
 
-
 func banKey(v entity.Viewer, user string) pb.BanKey {
 	return pb.BanKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }

@@ -149,6 +149,8 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	switch {
 	case sent.Revoked:
 		return nil, conversation.Revoked(seq)
+	case conversation.ReadOneByOne(v) || conversation.ForFewer(v, seq) || sent.Content.GetPost() != nil:
+		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
 	case sent.Content == nil:
 		return nil, entity.Errorf(entity.NotFound, "message %d was edited while you were not a member", seq)
 	case len(made.GetCopies()) >= maxCopies:
@@ -194,7 +196,7 @@ func forwardTaken(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenR
 // lends reports whether a message may have copies, which is true until it is revoked or
 // expires.
 func lends(tx *entity.Tx, seq uint64) bool {
-	return conversation.Stands(tx, seq) || tx.Event(seq) != nil && conversation.WasLetGo(tx, seq)
+	return conversation.Stands(tx, seq) && !conversation.ForFewer(tx, seq) || tx.Event(seq) != nil && conversation.WasLetGo(tx, seq)
 }
 
 // takeBack runs in the conversation of a copy, and revokes the copy. The event does not name
@@ -217,6 +219,14 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	}
 	if !conversation.WasLetGo(tx, gone.Seq) {
 		takeBackAll(tx, gone.Seq, gone.Seq)
+	}
+	return nil
+}
+
+// narrowed takes back the copies of a post that is for fewer people now.
+func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
+	if conversation.ForFewer(tx, changed.Seq) {
+		takeBackAll(tx, changed.Seq, changed.Seq)
 	}
 	return nil
 }

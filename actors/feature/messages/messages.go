@@ -38,6 +38,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(disownPage),
 	entity.After(revoked),
 	entity.After(expired),
+	entity.After(narrowed),
 }}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
@@ -52,8 +53,8 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
-	seq := conversation.Send(tx, message)
-	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
+	seq, err := conversation.Publish(tx, message, req.Readers)
+	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, err
 }
 
 // reply makes a message a reply to another one.
@@ -156,6 +157,8 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		return nil
 	case !author:
 		return entity.Errorf(entity.Denied, "only the author of a message and admins can revoke it")
+	case conversation.ReadOneByOne(tx): // A post or a comment stays where people find it, so it stays its author's.
+		return nil
 	}
 	return within(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
 }
@@ -168,6 +171,8 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		return nil, err
 	}
 	switch most := conversation.HistoryPage.Of(tx); {
+	case conversation.ReadOneByOne(tx):
+		return nil, entity.Errorf(entity.Invalid, "posts of tribes and comments cannot be deleted for one reader")
 	case len(req.Seqs) == 0:
 		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the messages to delete")
 	case len(req.Seqs) > most:

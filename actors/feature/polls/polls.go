@@ -63,7 +63,10 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 		return nil, err
 	}
 	poll := &pb.Poll{Options: req.Options, Anonymous: req.Anonymous, Multiple: req.Multiple, Quiz: req.Quiz}
-	seq := conversation.Send(tx, &pb.MessageSent{Content: message})
+	seq, err := conversation.Publish(tx, &pb.MessageSent{Content: message}, req.Readers)
+	if err != nil {
+		return nil, err
+	}
 	if req.Seconds > 0 {
 		closes := tx.Now().Add(time.Duration(req.Seconds) * time.Second)
 		poll.ClosesAt = closes.UnixMilli()

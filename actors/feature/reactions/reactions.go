@@ -42,11 +42,6 @@ const (
 	maxRecounted = 1000
 )
 
-var (
-	reactions = entity.TableBy[pb.ReactionKey]()
-	counts    = entity.TableBy[pb.ReactionCountsKey]()
-)
-
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	me, err := conversation.Require(tx, pb.Right_REACT)
 	if err != nil {
@@ -63,21 +58,27 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 		return nil, err
 	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
-	old, _ := reactions.Get(tx, key)
+	old, _ := conversation.Reactions.Get(tx, key)
 	if slices.Equal(old.GetEmoji(), req.Emoji) {
 		return &pb.ReactResponse{}, nil // Nothing changes, so there is no event.
 	}
-	changed := tx.Head().Seq + 1 // The seq of the event that is emitted below.
+	changed := tx.Head().Seq
+	quiet := conversation.Of(tx).Type == pb.Conversation_TRIBE // Each like would be a frame for everybody who has the tribe open.
+	if !quiet {
+		changed++ // The seq of the event that is emitted below.
+	}
 	all, err := count(tx, req.Seq, changed, me.Number, old.GetEmoji(), req.Emoji)
 	if err != nil {
 		return nil, err
 	}
 	if len(req.Emoji) == 0 {
-		reactions.Delete(tx, key)
+		conversation.Reactions.Delete(tx, key)
 	} else {
-		reactions.Put(tx, key, &pb.Reaction{Emoji: req.Emoji, At: tx.Now().UnixMilli(), Seq: changed})
+		conversation.Reactions.Put(tx, key, &pb.Reaction{Emoji: req.Emoji, At: tx.Now().UnixMilli(), Seq: changed})
 	}
-	tx.Emit(&pb.Reacted{Seq: req.Seq})
+	if !quiet {
+		tx.Emit(&pb.Reacted{Seq: req.Seq})
+	}
 	if conversation.AllMayRead(tx, req.Seq) {
 		tx.Signal(&pb.ReactionsNow{Seq: req.Seq, Counts: show(tx, all, false)})
 	}
@@ -129,7 +130,7 @@ func hasSpace(s string) bool {
 // changed is the seq of the event about this change.
 func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []string) (*pb.ReactionCounts, error) {
 	key := pb.ReactionCountsKey{Seq: seq}
-	all := counts.Edit(tx, key)
+	all := conversation.ReactionCounts.Edit(tx, key)
 	all.Seq = changed
 	for _, e := range before {
 		if slices.Contains(after, e) {
@@ -153,9 +154,9 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 		return nil, entity.Errorf(entity.TooLarge, "a message has at most %d different reactions", most)
 	}
 	if len(all.Emoji) == 0 {
-		counts.Delete(tx, key)
+		conversation.ReactionCounts.Delete(tx, key)
 	} else {
-		counts.Put(tx, key, all)
+		conversation.ReactionCounts.Put(tx, key, all)
 	}
 	return all, nil
 }
@@ -177,7 +178,7 @@ func add(all *pb.ReactionCounts, member uint32, emoji string) {
 // show returns the counts as clients receive them. If members do not see each other, it names
 // people only for callers who may see all members.
 func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionCount {
-	named := seesAll || !conversation.HidesMembers(v)
+	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.ReadOneByOne(v)
 	var shown []*pb.ReactionCount
 	for _, r := range all.GetEmoji() {
 		c := &pb.ReactionCount{Emoji: r.Emoji, Count: r.Count}
@@ -202,7 +203,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 	reach, left := v.Reach(v.Caller()), maxRecounted
 	resp := &pb.ListReactionsResponse{}
 	for _, seq := range req.Seqs {
-		all, ok := counts.Get(v, pb.ReactionCountsKey{Seq: seq})
+		all, ok := conversation.ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
 		if !ok || !reach.Allows(seq) {
 			continue
 		}
@@ -211,7 +212,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 				continue
 			}
 		}
-		mine, _ := reactions.Get(v, pb.ReactionKey{Seq: seq, Member: me.Number})
+		mine, _ := conversation.Reactions.Get(v, pb.ReactionKey{Seq: seq, Member: me.Number})
 		resp.Messages = append(resp.Messages, &pb.MessageReactions{
 			Seq: seq, Counts: show(v, all, conversation.SeesMembers(v, me)), Mine: mine.GetEmoji(),
 		})
@@ -223,7 +224,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 // changed. left is the number of reactions that may still be read.
 func recount(v *entity.View, seq uint64, reach entity.Reach, left *int) *pb.ReactionCounts {
 	all := &pb.ReactionCounts{}
-	for key, r := range reactions.Scan(v, pb.ReactionBySeq(seq)) {
+	for key, r := range conversation.Reactions.Scan(v, pb.ReactionBySeq(seq)) {
 		if *left == 0 {
 			return nil
 		}
@@ -247,8 +248,12 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	if !conversation.SeesMembers(v, me) {
 		return nil, entity.Errorf(entity.Denied, "only admins can see the members of a channel")
 	}
-	if _, _, err := conversation.Message(v, req.Seq); err != nil {
+	message, _, err := conversation.Message(v, req.Seq)
+	if err != nil {
 		return nil, err
+	}
+	if conversation.ReadOneByOne(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED) {
+		return nil, entity.Errorf(entity.Denied, "only the author of a post or a comment can see who has reacted to it")
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
 	if err != nil {
@@ -256,7 +261,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	}
 	resp, reach := &pb.ReactionActorsResponse{}, v.Reach(v.Caller())
 	last, looked := uint32(0), 0
-	for key, r := range reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
+	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
 		if looked++; looked > limit {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
@@ -271,17 +276,17 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 
 // revoked deletes the reactions to a message that was revoked.
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if key := (pb.ReactionCountsKey{Seq: gone.Seq}); counts.Has(tx, key) {
-		reactions.DeleteAll(tx, pb.ReactionBySeq(gone.Seq))
-		counts.Delete(tx, key)
+	if key := (pb.ReactionCountsKey{Seq: gone.Seq}); conversation.ReactionCounts.Has(tx, key) {
+		conversation.Reactions.DeleteAll(tx, pb.ReactionBySeq(gone.Seq))
+		conversation.ReactionCounts.Delete(tx, key)
 	}
 	return nil
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	from := conversation.FirstDeleted(tx, gone)
-	reactions.DeleteRange(tx, pb.ReactionKey{Seq: from}, pb.ReactionKey{Seq: gone.Through + 1})
-	counts.DeleteRange(tx, pb.ReactionCountsKey{Seq: from}, pb.ReactionCountsKey{Seq: gone.Through + 1})
+	conversation.Reactions.DeleteRange(tx, pb.ReactionKey{Seq: from}, pb.ReactionKey{Seq: gone.Through + 1})
+	conversation.ReactionCounts.DeleteRange(tx, pb.ReactionCountsKey{Seq: from}, pb.ReactionCountsKey{Seq: gone.Through + 1})
 	return nil
 }
 
@@ -292,12 +297,12 @@ func check(v *entity.View, report func(sentence string)) {
 		name string
 	}
 	left := map[emoji]int{}
-	for key, all := range counts.Scan(v, nil) {
+	for key, all := range conversation.ReactionCounts.Scan(v, nil) {
 		for _, r := range all.Emoji {
 			left[emoji{key.Seq, r.Emoji}] = int(r.Count)
 		}
 	}
-	for key, r := range reactions.Scan(v, nil) {
+	for key, r := range conversation.Reactions.Scan(v, nil) {
 		for _, e := range r.Emoji {
 			left[emoji{key.Seq, e}]--
 		}

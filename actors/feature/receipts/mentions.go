@@ -26,7 +26,7 @@ func validateMention(_ *entity.Policy, e *pb.TextEntity) error {
 // conversation, to which they may not be subscribed, the first few are also notified in their
 // own logs.
 func mention(tx *entity.Tx, sent *pb.MessageSent) error {
-	members := mentioned(tx, sent, tx.Caller().User)
+	members := mentioned(tx, tx.Head().Message, sent)
 	if len(members) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func mentionEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 		return nil // The body could not be decoded.
 	}
 	var numbers []uint32
-	for _, m := range mentioned(tx, sent, tx.Caller().User) {
+	for _, m := range mentioned(tx, edited.Seq, sent) {
 		numbers = append(numbers, m.Number)
 	}
 	setMentions(tx, edited.Seq, numbers)
@@ -64,19 +64,15 @@ func mentionsExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// mentioned returns the current members whom a message mentions, without its author and those who
-// have blocked them. They are in the order of the text, each once. A forwarded text mentions nobody.
-func mentioned(tx *entity.Tx, sent *pb.MessageSent, author string) (all []*pb.Member) {
-	for _, part := range sent.GetContent().GetText().GetEntities() {
-		if part.Type != mentionType || part.Value == author || sent.Forwarded != nil {
-			continue
-		}
-		m, ok := conversation.Member(tx, part.Value)
-		if ok && !slices.ContainsFunc(all, func(other *pb.Member) bool { return other.Number == m.Number }) {
+// mentioned returns the current members whom a message mentions, without its author, those who
+// have blocked them, and those who may not read it.
+func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Member) {
+	for _, id := range conversation.Mentioned(sent) {
+		if m, ok := conversation.Member(tx, id); ok && id != tx.Caller().User {
 			all = append(all, m)
 		}
 	}
-	return user.WithoutBlockers(tx, all)
+	return conversation.WhoReads(tx, seq, user.WithoutBlockers(tx, all))
 }
 
 // setMentions replaces the list of members whom a message mentions.

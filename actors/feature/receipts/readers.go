@@ -21,6 +21,8 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	switch policy := v.Policy(); {
 	case conversation.HidesMembers(v):
 		return nil, entity.Errorf(entity.Denied, "in a channel, nobody can see who has read a message")
+	case conversation.HasPosts(v):
+		return nil, entity.Errorf(entity.Denied, "in a tribe, nobody can see who has read a post")
 	case message.By != me.UserId:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can see who has read it")
 	case sent.Revoked:

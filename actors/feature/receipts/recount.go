@@ -25,7 +25,7 @@ func recount(v *entity.View, report func(sentence string)) {
 		}
 	}
 	for key := range mentions.Scan(v, nil) {
-		if !log.has(key.Seq) {
+		if !conversation.Stands(v, key.Seq) {
 			report(fmt.Sprintf("there are mentions of message %d, which does not exist", key.Seq))
 		}
 	}
@@ -38,7 +38,7 @@ func recount(v *entity.View, report func(sentence string)) {
 
 // A wholeLog contains what a count needs of every message in the log.
 type wholeLog struct {
-	ordinals []uint64            // of messages that were not revoked, in ascending order
+	ordinals []uint64            // of messages that can be unread, in ascending order
 	seqs     []uint64            // of the same messages
 	own      map[string]uint64   // ordinal of the last message of each author
 	mentions map[uint32][]uint64 // ordinals of those that mention a member, by member number
@@ -49,7 +49,7 @@ func readLog(v *entity.View) *wholeLog {
 	v.MessagesAfter(0, func(e *entity.Event) bool {
 		log.own[e.By] = e.Ordinal()
 		sent, ok := e.Body.(*pb.MessageSent)
-		if ok && sent.Revoked {
+		if ok && sent.Revoked || conversation.ForFewer(v, e.Seq) {
 			return true
 		}
 		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)
@@ -61,11 +61,6 @@ func readLog(v *entity.View) *wholeLog {
 		return true
 	})
 	return log
-}
-
-func (l *wholeLog) has(seq uint64) bool {
-	_, there := slices.BinarySearch(l.seqs, seq)
-	return there
 }
 
 // unread counts the messages after the last one that a member has read or written. It leaves

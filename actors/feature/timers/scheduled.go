@@ -22,6 +22,9 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if err != nil {
 		return nil, err
 	}
+	if conversation.IsThread(tx) {
+		return nil, entity.Errorf(entity.Invalid, "a comment cannot be scheduled")
+	}
 	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
 	if err := accept(tx, row, nil); err != nil {
 		return nil, err

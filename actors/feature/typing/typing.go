@@ -28,7 +28,8 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	if pb.Activity_name[int32(req.Activity)] == "" {
 		return nil, entity.Errorf(entity.Invalid, "there is no activity %d", req.Activity)
 	}
-	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.Unanswered(tx, me) || conversation.Discreet(tx, me) {
+	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.ReadOneByOne(tx) ||
+		conversation.Unanswered(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
 	}
 	var blocked *pb.ShunnedResponse

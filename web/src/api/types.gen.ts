@@ -78,6 +78,18 @@ export interface Methods {
    * It stays valid when the key is revoked; Devices.SignOut ends it.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /** Set adds a post to the caller's favourites, moves it to another folder, or removes it. */
+  'Favourites.Set': [SetFavouriteRequest, SetFavouriteResponse];
+  /** List returns all of the caller's favourites, the latest first. */
+  'Favourites.List': [ListFavouritesRequest, ListFavouritesResponse];
+  /** Note records that the caller has opened a post or a tribe, unless they have paused that. It replaces the oldest record if there are too many. */
+  'Browsing.Note': [NoteBrowsedRequest, NoteBrowsedResponse];
+  /** List returns all of the caller's records, the latest first. */
+  'Browsing.List': [ListBrowsedRequest, ListBrowsedResponse];
+  /** Pause stops the recording, or lets it go on. */
+  'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
+  /** Delete deletes one record, or all. */
+  'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
   /** Create creates a channel, whose owner is the caller. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. Only admins may do this. */
@@ -87,8 +99,45 @@ export interface Methods {
    * read receipts are off, if they are discreet here, or if they have blocked the person who added them.
    */
   'Channels.View': [ViewRequest, ViewResponse];
-  /** Views returns the number of people who have viewed each post. */
+  /**
+   * Views returns the number of people who have viewed each post. It is 0 for a post that is not for all members,
+   * and in a tribe for one with fewer than five views.
+   */
   'Channels.Views': [ViewsRequest, ViewsResponse];
+  /** Send sends a message. The caller needs the right SEND. In a tribe or on a page it is a post, in a thread a comment. */
+  'Messages.Send': [SendRequest, SendResponse];
+  /**
+   * Edit replaces the content of a message. Only its author may do this, within the time that
+   * the profile sets. Forwarded messages and polls cannot be edited.
+   */
+  'Messages.Edit': [EditRequest, EditResponse];
+  /**
+   * Revoke deletes a message for everybody. Its author may do this within the time that the
+   * profile sets; in a group or channel, admins may do it at any time. In a direct
+   * conversation, the profile can also allow it for the other person. Former members can still
+   * revoke their own messages within that time, also in a group that was dissolved. Posts and comments
+   * can be revoked by their author at any time.
+   */
+  'Messages.Revoke': [RevokeRequest, RevokeResponse];
+  /** Delete deletes messages for the caller only, on all their devices. */
+  'Messages.Delete': [DeleteRequest, DeleteResponse];
+  /** Forward copies messages from one conversation to another. */
+  'Messages.Forward': [ForwardRequest, ForwardResponse];
+  /**
+   * Limits says for how long messages can be edited and revoked, so that a client offers only what
+   * will work. The values only change while the server restarts: ask once for each connection.
+   */
+  'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
+  /** History returns a page of messages. */
+  'Messages.History': [HistoryRequest, HistoryResponse];
+  /** Open returns the id of the thread under a post, and creates the thread if it does not exist. */
+  'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
+  /** List returns a page of the comments on a post, or of the replies to one of them. */
+  'Comments.List': [ListCommentsRequest, ListCommentsResponse];
+  /** Activity lists the posts at which somebody has lately answered or mentioned the caller, the latest first. */
+  'Comments.Activity': [ActivityRequest, ActivityResponse];
+  /** MarkSeen marks the caller's activity as read. */
+  'Comments.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /** Give records that the caller agrees to a purpose. */
   'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
   /** Withdraw takes a consent back. The data that was stored for its purpose is deleted. */
@@ -138,31 +187,6 @@ export interface Methods {
    * required, calls the method that the requirement names, also over HTTP, and connects again.
    */
   'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
-  /** Send sends a message. The caller needs the role in the conversation's permission `send`. */
-  'Messages.Send': [SendRequest, SendResponse];
-  /**
-   * Edit replaces the content of a message. Only its author may do this, within the time that
-   * the profile sets. Forwarded messages and polls cannot be edited.
-   */
-  'Messages.Edit': [EditRequest, EditResponse];
-  /**
-   * Revoke deletes a message for everybody. Its author may do this within the time that the
-   * profile sets; in a group or channel, admins may do it at any time. In a direct
-   * conversation, the profile can also allow it for the other person. Former members can still
-   * revoke their own messages within that time, also in a group that was dissolved.
-   */
-  'Messages.Revoke': [RevokeRequest, RevokeResponse];
-  /** Delete deletes messages for the caller only, on all their devices. */
-  'Messages.Delete': [DeleteRequest, DeleteResponse];
-  /** Forward copies messages from one conversation to another. */
-  'Messages.Forward': [ForwardRequest, ForwardResponse];
-  /**
-   * Limits says for how long messages can be edited and revoked, so that a client offers only what
-   * will work. The values only change while the server restarts: ask once for each connection.
-   */
-  'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
-  /** History returns a page of messages. */
-  'Messages.History': [HistoryRequest, HistoryResponse];
   /** Set gives a mark to a person, or removes it. Only the operator can do this, with `kith mark`. */
   'Marks.Set': [SetMarkRequest, SetMarkResponse];
   /** Get returns the cards of people. Those who do not exist are left out. */
@@ -519,6 +543,16 @@ export interface Methods {
    * subscribers of a channel.
    */
   'Polls.Voters': [PollVotersRequest, PollVotersResponse];
+  /** List returns the posts of a tribe or a page that the caller may read, the latest first. */
+  'Posts.List': [ListPostsRequest, ListPostsResponse];
+  /** OfPerson is List for the page of a person, whose id the caller need not know. */
+  'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
+  /** Get returns a post. If the caller may not read it, the error is the same as if there were none. */
+  'Posts.Get': [GetPostRequest, GetPostResponse];
+  /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
+  'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
+  /** Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too. */
+  'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /** SetStatus sets the status text that others see with the caller's presence. */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
   /** Get returns the caller's rules for all acts. */
@@ -552,13 +586,13 @@ export interface Methods {
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
   /** Find returns the user who has a username. */
   'Profiles.Find': [FindNameRequest, FindNameResponse];
-  /** React sets the caller's reactions to a message. */
+  /** React sets the caller's reactions to a message. In a tribe there is no event about it. */
   'Reactions.React': [ReactRequest, ReactResponse];
   /** List returns the number of reactions to messages, and the caller's own reactions. */
   'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
   /**
    * Actors lists the people who reacted to a message. It is refused for the subscribers of a
-   * channel.
+   * channel. In a tribe and in comments, it is only for the author.
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
   /** Ways returns how people can sign in here. It is empty if they cannot. */
@@ -675,14 +709,18 @@ export type Query =
   | 'Ages.Doubted'
   | 'Ages.Reports'
   | 'Users.Get'
+  | 'Favourites.List'
+  | 'Browsing.List'
   | 'Channels.Views'
+  | 'Messages.Limits'
+  | 'Messages.History'
+  | 'Comments.List'
+  | 'Comments.Activity'
   | 'Consents.List'
   | 'Consents.History'
   | 'Contacts.List'
   | 'Devices.List'
   | 'Devices.Requirements'
-  | 'Messages.Limits'
-  | 'Messages.History'
   | 'People.Get'
   | 'People.Look'
   | 'Receipts.Readers'
@@ -718,6 +756,10 @@ export type Query =
   | 'Places.Own'
   | 'Polls.List'
   | 'Polls.Voters'
+  | 'Posts.List'
+  | 'Posts.OfPerson'
+  | 'Posts.Get'
+  | 'Posts.Audience'
   | 'Privacy.Get'
   | 'Privacy.Exceptions'
   | 'Privacy.Explain'
@@ -745,10 +787,21 @@ export interface Events {
   AccountErased: AccountErased;
   AccountIdle: AccountIdle;
   AgeChanged: AgeChanged;
+  FavouritesChanged: FavouritesChanged;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
   AdminsChanged: AdminsChanged;
   ChannelChanged: ChannelChanged;
+  Hole: Hole;
+  Unreadable: Unreadable;
+  Veiled: Veiled;
+  MessageSent: MessageSent;
+  MessageEdited: MessageEdited;
+  MessageRevoked: MessageRevoked;
+  MessagesExpired: MessagesExpired;
+  ThreadOpened: ThreadOpened;
+  Commented: Commented;
+  ActivityChanged: ActivityChanged;
   ConsentGiven: ConsentGiven;
   ConsentWithdrawn: ConsentWithdrawn;
   ContactChanged: ContactChanged;
@@ -757,12 +810,6 @@ export interface Events {
   DeviceForgotten: DeviceForgotten;
   DeviceSignedOut: DeviceSignedOut;
   UserRestricted: UserRestricted;
-  Hole: Hole;
-  Unreadable: Unreadable;
-  MessageSent: MessageSent;
-  MessageEdited: MessageEdited;
-  MessageRevoked: MessageRevoked;
-  MessagesExpired: MessagesExpired;
   MarkChanged: MarkChanged;
   ReadMoved: ReadMoved;
   DeliveredMoved: DeliveredMoved;
@@ -805,6 +852,7 @@ export interface Events {
   PlaceChanged: PlaceChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
+  PostChanged: PostChanged;
   StatusChanged: StatusChanged;
   PrivacyChanged: PrivacyChanged;
   PersonBlocked: PersonBlocked;
@@ -824,6 +872,7 @@ export interface Events {
 /** Signals are pushed and never stored. They may be lost. */
 export type Signal =
   | 'AccessChanged'
+  | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
   | 'EncountersChanged'
@@ -1332,6 +1381,76 @@ export interface UserTokenResponse {
   access_token?: string;
 }
 
+export interface SetFavouriteRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** false: remove it. */
+  on?: boolean;
+  /** Up to 32 characters; empty: none. */
+  folder?: string;
+}
+
+export type SetFavouriteResponse = Record<string, never>;
+
+export type ListFavouritesRequest = Record<string, never>;
+
+export interface ListFavouritesResponse {
+  favourites?: Favourite[];
+}
+
+export interface NoteBrowsedRequest {
+  conversation_id?: number;
+  /** Of a post; 0: the tribe or the page itself. */
+  seq?: number;
+}
+
+export type NoteBrowsedResponse = Record<string, never>;
+
+export type ListBrowsedRequest = Record<string, never>;
+
+export interface ListBrowsedResponse {
+  records?: Browsed[];
+  paused?: boolean;
+}
+
+export interface PauseBrowsingRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseBrowsingResponse = Record<string, never>;
+
+export interface DeleteBrowsedRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** Delete all records; the other fields are ignored. */
+  all?: boolean;
+}
+
+export type DeleteBrowsedResponse = Record<string, never>;
+
+/** FavouritesChanged tells the user's devices to list their favourites again. */
+export type FavouritesChanged = Record<string, never>;
+
+/** A Favourite is a post that the user wants to find again. */
+export interface Favourite {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  folder?: string;
+}
+
+/** Browsed is a post or a tribe that the user has looked at. */
+export interface Browsed {
+  conversation_id?: number;
+  /** 0: the tribe or the page itself. */
+  seq?: number;
+  /** Unix milliseconds; the last time. */
+  at?: number;
+}
+
 /** CreateChannelRequest must have a request_id: the id of the channel is computed from it. */
 export interface CreateChannelRequest {
   request_id: string;
@@ -1408,6 +1527,543 @@ export type AdminsChanged = Record<string, never>;
 /** ChannelChanged contains all settings that only channels have, after a change. */
 export interface ChannelChanged {
   signatures?: boolean;
+}
+
+/**
+ * A Hole replaces a range of events that the viewer may not see. Its position is that of the
+ * last event in the range. It is never stored.
+ */
+export interface Hole {
+  from?: number;
+  through?: number;
+}
+
+/** Unreadable replaces an event that could not be encoded or decoded. */
+export type Unreadable = Record<string, never>;
+
+/**
+ * Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
+ * Ask for the event: Posts.Get and Messages.History return it if it is for you.
+ */
+export type Veiled = Record<string, never>;
+
+export interface SendRequest {
+  conversation_id: number;
+  request_id?: string;
+  content?: Content;
+  /** The message to which this one replies. Absent: none. */
+  reply?: Reply;
+  /** Only for a post, in a tribe or on a page. Absent: all members. */
+  readers?: Readers;
+}
+
+export type ReadersKind =
+  /** MEMBERS. */
+  | 'KIND_UNSPECIFIED'
+  /** Anybody, as long as the tribe is public. The posts of minors are only for members. */
+  | 'PUBLIC'
+  /** Of the tribe; on a page, its followers. */
+  | 'MEMBERS'
+  /** Of the author. */
+  | 'FOLLOWERS'
+  /** Of the author. */
+  | 'FRIENDS'
+  | 'CHOSEN'
+  | 'ONLY_ME';
+
+/**
+ * Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
+ * belongs to them is decided at each reading: a former friend no longer reads what was for friends.
+ */
+export interface Readers {
+  kind?: ReadersKind;
+  /** For CHOSEN: up to 100 members. */
+  user_ids?: string[];
+}
+
+export interface SendResponse {
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * Reply names the message to which another one replies, and the quoted part of its text: a
+ * range in UTF-16 units. If both quote fields are 0, the whole message is meant.
+ */
+export interface Reply {
+  seq?: number;
+  quote_offset?: number;
+  quote_length?: number;
+}
+
+/**
+ * ForwardRequest copies messages into another conversation, in order, with the content that
+ * the caller sees now. Later edits do not change the copies. When the original is revoked or
+ * expires, all copies are deleted with it.
+ */
+export interface ForwardRequest {
+  /** The conversation that contains the messages. */
+  conversation_id?: number;
+  request_id?: string;
+  seqs?: number[];
+  to_conversation_id: number;
+}
+
+export interface ForwardResponse {
+  /** Seqs of the copies. */
+  seqs?: number[];
+}
+
+export interface EditRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  content?: Content;
+}
+
+export interface EditResponse {
+  /** Seq of the change; 0: the content was already the same. */
+  seq?: number;
+}
+
+export interface RevokeRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+/** Seq of the change; 0: the message was already revoked. */
+export interface RevokeResponse {
+  seq?: number;
+}
+
+export type MessageLimitsRequest = Record<string, never>;
+
+/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
+export interface MessageLimitsResponse {
+  edit_ms?: number;
+  revoke_direct_ms?: number;
+  /** Also in a channel. Admins can revoke at any time. */
+  revoke_group_ms?: number;
+  /** People can also revoke the other person's messages. */
+  revoke_direct_by_either?: boolean;
+  /** Directs.Clear is allowed. */
+  clear_direct?: boolean;
+  /** The server's time, by which it decides, in Unix milliseconds. */
+  now?: number;
+  /** Above 1: it runs so much faster than real time (kith dev --clock). */
+  clock_speed?: number;
+}
+
+export interface DeleteRequest {
+  conversation_id: number;
+  request_id?: string;
+  seqs?: number[];
+}
+
+export type DeleteResponse = Record<string, never>;
+
+/**
+ * HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
+ * after a seq, those around a seq, or those around the first message that was sent at or after
+ * a time. If none of these is set, the page contains the latest messages.
+ */
+export interface HistoryRequest {
+  conversation_id: number;
+  // At most one of the next 4.
+  before?: number;
+  after?: number;
+  around?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /**
+   * Number of messages to read, including those that the caller may not see. The default is
+   * 50; the maximum is the profile's page size.
+   */
+  limit?: number;
+}
+
+/**
+ * HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
+ * the caller may not see. `more_before` and `more_after` tell whether there are more messages
+ * in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
+ * `before`, or the seq of the last event as `after`. A page may end early so that the response
+ * does not become too large.
+ */
+export interface HistoryResponse {
+  events?: Event[];
+  more_before?: boolean;
+  more_after?: boolean;
+  /**
+   * If `at` was requested: seq of the first message at or after that time that the caller may
+   * see. 0: there is none, and the page contains the latest messages.
+   */
+  at_seq?: number;
+}
+
+/**
+ * Content is the content of a message: one of these types. A type that this server does not
+ * support is passed on unchanged.
+ */
+export interface Content {
+  // At most one of the next 14.
+  text?: Text;
+  image?: Image;
+  voice?: Voice;
+  video?: Video;
+  file?: File;
+  sticker?: Sticker;
+  link?: Link;
+  location?: Location;
+  contact?: Contact;
+  custom?: Custom;
+  album?: Album;
+  live?: LiveLocation;
+  post?: Post;
+  shared_post?: SharedPost;
+}
+
+export interface Text {
+  text?: string;
+  entities?: TextEntity[];
+}
+
+/**
+ * TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
+ * Java and Swift's NSString do.
+ */
+export interface TextEntity {
+  /** "mention", "bold", "link", …; passed on unchanged. */
+  type?: string;
+  offset?: number;
+  length?: number;
+  /** A user id, a URL or a language, depending on the type. */
+  value?: string;
+}
+
+/**
+ * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
+ * rest, and the size and the blur of a picture.
+ */
+export interface Media {
+  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
+  ref?: string;
+  mime?: string;
+  bytes?: number;
+}
+
+export interface Image {
+  media?: Media;
+  width?: number;
+  height?: number;
+  caption?: string;
+  /** A ThumbHash, to show until the picture has loaded. */
+  blur?: string;
+  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
+  once?: boolean;
+}
+
+export interface Voice {
+  media?: Media;
+  duration_ms?: number;
+  /** Up to 256 loudnesses from 0 to 255. */
+  waveform?: string;
+}
+
+export interface Video {
+  media?: Media;
+  width?: number;
+  height?: number;
+  duration_ms?: number;
+  caption?: string;
+  /** Without a caption. */
+  poster?: Image;
+}
+
+export interface AlbumItem {
+  // At most one of the next 2.
+  image?: Image;
+  video?: Video;
+}
+
+/** An Album has two to ten pictures and films. */
+export interface Album {
+  items?: AlbumItem[];
+  caption?: string;
+}
+
+/**
+ * A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
+ * be sent in a tribe or on a page, where all other types of content are posts, too.
+ */
+export interface Post {
+  text?: Text;
+  items?: AlbumItem[];
+  link?: Link;
+}
+
+/** A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them. */
+export interface SharedPost {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface File {
+  media?: Media;
+  name?: string;
+  caption?: string;
+}
+
+export interface Sticker {
+  media?: Media;
+  emoji?: string;
+  pack?: string;
+}
+
+export interface Link {
+  url?: string;
+  title?: string;
+  description?: string;
+  media?: Media;
+}
+
+export interface Location {
+  latitude?: number;
+  longitude?: number;
+  name?: string;
+  /** How far the point may be off; 0: not known. */
+  accuracy_m?: number;
+}
+
+/**
+ * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+ * whether it goes on. It cannot be forwarded, edited or scheduled.
+ */
+export interface LiveLocation {
+  seconds?: number;
+}
+
+export interface Contact {
+  name?: string;
+  phone?: string;
+  user_id?: string;
+}
+
+export interface Custom {
+  type?: string;
+  data?: string;
+}
+
+/**
+ * Forwarded names the author of a forwarded message. It does not name the original
+ * conversation, because the readers may not be members there.
+ */
+export interface Forwarded {
+  /**
+   * User id of the author; empty: the original does not show its author, or the author does not
+   * want to be named.
+   */
+  by?: string;
+  /** Time when the original was sent, in Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
+ * same.
+ */
+export interface MessageSent {
+  /** Absent if the message was revoked, or if it was edited while the reader was not a member. */
+  content?: Content;
+  /** Unix milliseconds; 0: never. */
+  edited_at?: number;
+  /** The message was deleted for everybody. */
+  revoked?: boolean;
+  /** Seq of the message to which this one replies; 0: none. */
+  reply_to?: number;
+  /** Start of the quoted part of that message's text, in UTF-16 units. */
+  quote_offset?: number;
+  /** Length of the quoted part; 0: the whole message. */
+  quote_length?: number;
+  /**
+   * The current content of that message. Absent if the reader may not see it or it has
+   * expired. In a live event, it is absent for everybody if at least one recipient may not see
+   * it: use History to get it.
+   */
+  replied?: MessageSent;
+  /** Seq of the last MessageEdited; 0: none. */
+  edited?: number;
+  /** Set if this is a forwarded copy. Copies cannot be edited. */
+  forwarded?: Forwarded;
+  /**
+   * Author of the message to which this one replies. Absent if `replied` is absent, or if that
+   * message does not show its author.
+   */
+  replied_by?: string;
+  /** The app itself has sent it, with a server key. It has no author. */
+  system?: boolean;
+  /**
+   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
+   * then gets no MessagesExpired, and should delete it by its own clock.
+   */
+  auto_delete_seconds?: number;
+}
+
+/** MessageEdited is sent when the content of a message was replaced. */
+export interface MessageEdited {
+  /** Seq of the message. */
+  seq?: number;
+  /**
+   * The current message. Absent if the reader may not see it. In a live event, it is absent
+   * for everybody if at least one recipient may not see it: use History to get it.
+   */
+  message?: MessageSent;
+}
+
+/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
+export interface MessageRevoked {
+  /** Seq of the message. */
+  seq?: number;
+}
+
+/**
+ * MessagesExpired is sent when the messages in a range of the log were deleted because their
+ * retention time has ended.
+ */
+export interface MessagesExpired {
+  from?: number;
+  through?: number;
+}
+
+/** A CommentItem is a comment as one reader sees it. */
+export interface CommentItem {
+  /** In the thread. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of the author. */
+  by?: string;
+  /** Absent, like `at` and `by`, if the comment was deleted or the caller may not read it, but it has replies. */
+  content?: Content;
+  /** Unix milliseconds; 0: never. */
+  edited_at?: number;
+  /** Seq of the comment under which it stands; 0: it stands under the post. */
+  parent?: number;
+  /** User id of the person to whose comment it replies, if the caller may read that. */
+  answers?: string;
+  /** Their number, with those that the caller may not read. */
+  replies?: number;
+  likes?: number;
+  /** By the caller. */
+  liked?: boolean;
+}
+
+export interface OpenThreadRequest {
+  /** Of the tribe or the page. */
+  conversation_id: number;
+  /** Of the post. */
+  seq?: number;
+}
+
+export interface OpenThreadResponse {
+  conversation_id?: number;
+}
+
+export type ListCommentsRequestOrder =
+  /** OLDEST. */
+  | 'ORDER_UNSPECIFIED'
+  | 'OLDEST'
+  | 'LATEST'
+  /** By the number of likes and replies. Replies come as with OLDEST. */
+  | 'HOT';
+
+/**
+ * ListCommentsRequest selects comments in pages. New comments do not shift the pages. In the order HOT, a comment
+ * that gets a like or a reply meanwhile can be missed or repeated.
+ */
+export interface ListCommentsRequest {
+  /** Of the tribe or the page. */
+  conversation_id: number;
+  /** Of the post. */
+  seq?: number;
+  /** List the replies to this comment instead. */
+  parent?: number;
+  order?: ListCommentsRequestOrder;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default, and 100 the maximum. */
+  limit?: number;
+}
+
+/** ListCommentsResponse may contain fewer comments than the limit, or none. Only an empty cursor means that there are no more. */
+export interface ListCommentsResponse {
+  comments?: CommentItem[];
+  cursor?: string;
+  /** 0: the thread does not exist yet; see Open. */
+  thread_id?: number;
+  /** Comments and replies in the thread. */
+  total?: number;
+  /** Why the caller cannot write a comment; empty: they can. */
+  refusal?: string;
+  /** The caller may delete the comments of others. */
+  deletes?: boolean;
+}
+
+export type ActivityRequest = Record<string, never>;
+
+export interface ActivityResponse {
+  notices?: PostNotice[];
+}
+
+/** MarkActivitySeenRequest names a post. Without one, all activity is marked. */
+export interface MarkActivitySeenRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+}
+
+export type MarkActivitySeenResponse = Record<string, never>;
+
+/** ThreadOpened is the first event of a thread. Nobody receives it. */
+export type ThreadOpened = Record<string, never>;
+
+/** Commented says that comments were written, edited or deleted. A thread sends it at most once a second. */
+export interface Commented {
+  /** Comments and replies in the thread. */
+  total?: number;
+  /**
+   * So much happens, or so many may be reading, that clients should not load the comments by themselves: say how many
+   * are new, and load them when the person asks.
+   */
+  busy?: boolean;
+}
+
+/** ActivityChanged is sent when the user's activity has something new, or was marked as read. */
+export interface ActivityChanged {
+  /** Number of unread notices. */
+  unread?: number;
+}
+
+export type PostNoticeWhy =
+  | 'WHY_UNSPECIFIED'
+  /** On the user's post. */
+  | 'COMMENTED'
+  /** To the user's comment. */
+  | 'REPLIED'
+  /** In the post or in a comment. */
+  | 'MENTIONED';
+
+/** A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments. */
+export interface PostNotice {
+  /** Of the tribe or the page. */
+  conversation_id?: number;
+  /** Of the post. */
+  seq?: number;
+  why?: PostNoticeWhy;
+  /** Unix milliseconds. */
+  at?: number;
+  unread?: boolean;
 }
 
 export interface GiveConsentRequest {
@@ -1757,363 +2413,6 @@ export interface DeviceSignedOut {
  * they are too young. The server then closes the connections of all their devices.
  */
 export type UserRestricted = Record<string, never>;
-
-/**
- * A Hole replaces a range of events that the viewer may not see. Its position is that of the
- * last event in the range. It is never stored.
- */
-export interface Hole {
-  from?: number;
-  through?: number;
-}
-
-/** Unreadable replaces an event that could not be encoded or decoded. */
-export type Unreadable = Record<string, never>;
-
-export interface SendRequest {
-  conversation_id: number;
-  request_id?: string;
-  content?: Content;
-  /** The message to which this one replies. Absent: none. */
-  reply?: Reply;
-}
-
-export interface SendResponse {
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * Reply names the message to which another one replies, and the quoted part of its text: a
- * range in UTF-16 units. If both quote fields are 0, the whole message is meant.
- */
-export interface Reply {
-  seq?: number;
-  quote_offset?: number;
-  quote_length?: number;
-}
-
-/**
- * ForwardRequest copies messages into another conversation, in order, with the content that
- * the caller sees now. Later edits do not change the copies. When the original is revoked or
- * expires, all copies are deleted with it.
- */
-export interface ForwardRequest {
-  /** The conversation that contains the messages. */
-  conversation_id?: number;
-  request_id?: string;
-  seqs?: number[];
-  to_conversation_id: number;
-}
-
-export interface ForwardResponse {
-  /** Seqs of the copies. */
-  seqs?: number[];
-}
-
-export interface EditRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  content?: Content;
-}
-
-export interface EditResponse {
-  /** Seq of the change; 0: the content was already the same. */
-  seq?: number;
-}
-
-export interface RevokeRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-/** Seq of the change; 0: the message was already revoked. */
-export interface RevokeResponse {
-  seq?: number;
-}
-
-export type MessageLimitsRequest = Record<string, never>;
-
-/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
-export interface MessageLimitsResponse {
-  edit_ms?: number;
-  revoke_direct_ms?: number;
-  /** Also in a channel. Admins can revoke at any time. */
-  revoke_group_ms?: number;
-  /** People can also revoke the other person's messages. */
-  revoke_direct_by_either?: boolean;
-  /** Directs.Clear is allowed. */
-  clear_direct?: boolean;
-  /** The server's time, by which it decides, in Unix milliseconds. */
-  now?: number;
-  /** Above 1: it runs so much faster than real time (kith dev --clock). */
-  clock_speed?: number;
-}
-
-export interface DeleteRequest {
-  conversation_id: number;
-  request_id?: string;
-  seqs?: number[];
-}
-
-export type DeleteResponse = Record<string, never>;
-
-/**
- * HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
- * after a seq, those around a seq, or those around the first message that was sent at or after
- * a time. If none of these is set, the page contains the latest messages.
- */
-export interface HistoryRequest {
-  conversation_id: number;
-  // At most one of the next 4.
-  before?: number;
-  after?: number;
-  around?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /**
-   * Number of messages to read, including those that the caller may not see. The default is
-   * 50; the maximum is the profile's page size.
-   */
-  limit?: number;
-}
-
-/**
- * HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
- * the caller may not see. `more_before` and `more_after` tell whether there are more messages
- * in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
- * `before`, or the seq of the last event as `after`. A page may end early so that the response
- * does not become too large.
- */
-export interface HistoryResponse {
-  events?: Event[];
-  more_before?: boolean;
-  more_after?: boolean;
-  /**
-   * If `at` was requested: seq of the first message at or after that time that the caller may
-   * see. 0: there is none, and the page contains the latest messages.
-   */
-  at_seq?: number;
-}
-
-/**
- * Content is the content of a message: one of these types. A type that this server does not
- * support is passed on unchanged.
- */
-export interface Content {
-  // At most one of the next 12.
-  text?: Text;
-  image?: Image;
-  voice?: Voice;
-  video?: Video;
-  file?: File;
-  sticker?: Sticker;
-  link?: Link;
-  location?: Location;
-  contact?: Contact;
-  custom?: Custom;
-  album?: Album;
-  live?: LiveLocation;
-}
-
-export interface Text {
-  text?: string;
-  entities?: TextEntity[];
-}
-
-/**
- * TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
- * Java and Swift's NSString do.
- */
-export interface TextEntity {
-  /** "mention", "bold", "link", …; passed on unchanged. */
-  type?: string;
-  offset?: number;
-  length?: number;
-  /** A user id, a URL or a language, depending on the type. */
-  value?: string;
-}
-
-/**
- * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
- * rest, and the size and the blur of a picture.
- */
-export interface Media {
-  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
-  ref?: string;
-  mime?: string;
-  bytes?: number;
-}
-
-export interface Image {
-  media?: Media;
-  width?: number;
-  height?: number;
-  caption?: string;
-  /** A ThumbHash, to show until the picture has loaded. */
-  blur?: string;
-  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
-  once?: boolean;
-}
-
-export interface Voice {
-  media?: Media;
-  duration_ms?: number;
-  /** Up to 256 loudnesses from 0 to 255. */
-  waveform?: string;
-}
-
-export interface Video {
-  media?: Media;
-  width?: number;
-  height?: number;
-  duration_ms?: number;
-  caption?: string;
-  /** Without a caption. */
-  poster?: Image;
-}
-
-export interface AlbumItem {
-  // At most one of the next 2.
-  image?: Image;
-  video?: Video;
-}
-
-/** An Album has two to ten pictures and films. */
-export interface Album {
-  items?: AlbumItem[];
-  caption?: string;
-}
-
-export interface File {
-  media?: Media;
-  name?: string;
-  caption?: string;
-}
-
-export interface Sticker {
-  media?: Media;
-  emoji?: string;
-  pack?: string;
-}
-
-export interface Link {
-  url?: string;
-  title?: string;
-  description?: string;
-  media?: Media;
-}
-
-export interface Location {
-  latitude?: number;
-  longitude?: number;
-  name?: string;
-  /** How far the point may be off; 0: not known. */
-  accuracy_m?: number;
-}
-
-/**
- * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
- * whether it goes on. It cannot be forwarded, edited or scheduled.
- */
-export interface LiveLocation {
-  seconds?: number;
-}
-
-export interface Contact {
-  name?: string;
-  phone?: string;
-  user_id?: string;
-}
-
-export interface Custom {
-  type?: string;
-  data?: string;
-}
-
-/**
- * Forwarded names the author of a forwarded message. It does not name the original
- * conversation, because the readers may not be members there.
- */
-export interface Forwarded {
-  /**
-   * User id of the author; empty: the original does not show its author, or the author does not
-   * want to be named.
-   */
-  by?: string;
-  /** Time when the original was sent, in Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
- * same.
- */
-export interface MessageSent {
-  /** Absent if the message was revoked, or if it was edited while the reader was not a member. */
-  content?: Content;
-  /** Unix milliseconds; 0: never. */
-  edited_at?: number;
-  /** The message was deleted for everybody. */
-  revoked?: boolean;
-  /** Seq of the message to which this one replies; 0: none. */
-  reply_to?: number;
-  /** Start of the quoted part of that message's text, in UTF-16 units. */
-  quote_offset?: number;
-  /** Length of the quoted part; 0: the whole message. */
-  quote_length?: number;
-  /**
-   * The current content of that message. Absent if the reader may not see it or it has
-   * expired. In a live event, it is absent for everybody if at least one recipient may not see
-   * it: use History to get it.
-   */
-  replied?: MessageSent;
-  /** Seq of the last MessageEdited; 0: none. */
-  edited?: number;
-  /** Set if this is a forwarded copy. Copies cannot be edited. */
-  forwarded?: Forwarded;
-  /**
-   * Author of the message to which this one replies. Absent if `replied` is absent, or if that
-   * message does not show its author.
-   */
-  replied_by?: string;
-  /** The app itself has sent it, with a server key. It has no author. */
-  system?: boolean;
-  /**
-   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
-   * then gets no MessagesExpired, and should delete it by its own clock.
-   */
-  auto_delete_seconds?: number;
-}
-
-/** MessageEdited is sent when the content of a message was replaced. */
-export interface MessageEdited {
-  /** Seq of the message. */
-  seq?: number;
-  /**
-   * The current message. Absent if the reader may not see it. In a live event, it is absent
-   * for everybody if at least one recipient may not see it: use History to get it.
-   */
-  message?: MessageSent;
-}
-
-/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
-export interface MessageRevoked {
-  /** Seq of the message. */
-  seq?: number;
-}
-
-/**
- * MessagesExpired is sent when the messages in a range of the log were deleted because their
- * retention time has ended.
- */
-export interface MessagesExpired {
-  from?: number;
-  through?: number;
-}
 
 export type Mark =
   /** No mark. */
@@ -3948,6 +4247,8 @@ export interface CreatePollRequest {
   quiz?: PollQuiz;
   /** The poll closes after this time; 0: it stays open until somebody closes it. */
   seconds?: number;
+  /** As in SendRequest. */
+  readers?: Readers;
 }
 
 /**
@@ -4068,6 +4369,107 @@ export interface PollVoted {
 /** PollClosed is sent when a poll takes no more votes. */
 export interface PollClosed {
   /** Seq of the poll's message. */
+  seq?: number;
+}
+
+/** A PostItem is a post as one reader sees it. */
+export interface PostItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of the author; empty: they were erased, or the app has sent it. */
+  by?: string;
+  /** Of the author in the tribe. Only members see it. */
+  role?: Role;
+  content?: Content;
+  /** Unix milliseconds; 0: never. */
+  edited_at?: number;
+  /** Only the author sees who was chosen. */
+  readers?: Readers;
+  likes?: number;
+  /** By the caller. */
+  liked?: boolean;
+  /** Their number, with those that the caller may not read. */
+  comments?: number;
+  /** Up to two of the latest comments, the older one first. */
+  latest?: CommentItem[];
+  comments_closed?: boolean;
+  /** User id of the owner, if it is on the page of a person. */
+  page_of?: string;
+  /** Name of the tribe, if it is in one. */
+  tribe?: string;
+}
+
+export interface ListPostsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default, and 50 the maximum. */
+  limit?: number;
+  /** Only posts with a text entity of the type "hashtag" that covers this word. Case and "#" do not matter. */
+  hashtag?: string;
+}
+
+export interface PostsOfPersonRequest {
+  user_id: string;
+  /** As in ListPostsRequest. */
+  cursor?: string;
+  limit?: number;
+  hashtag?: string;
+}
+
+/**
+ * ListPostsResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
+ * Whoever may read nothing here gets an empty list, as for a conversation that does not exist.
+ */
+export interface ListPostsResponse {
+  posts?: PostItem[];
+  cursor?: string;
+}
+
+export interface GetPostRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface GetPostResponse {
+  post?: PostItem;
+}
+
+export interface PostAudienceRequest {
+  conversation_id: number;
+}
+
+/** PostAudienceResponse has the audiences that the caller can choose, the widest first. */
+export interface PostAudienceResponse {
+  audiences?: AudienceItem[];
+}
+
+export interface AudienceItem {
+  kind?: ReadersKind;
+  /** At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too. */
+  at_most?: number;
+}
+
+/** ChangePostRequest changes only the fields that are set. */
+export interface ChangePostRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** Fewer readers also take back the copies that were forwarded from a page. */
+  readers?: Readers;
+  comments_closed?: boolean;
+}
+
+export type ChangePostResponse = Record<string, never>;
+
+/**
+ * PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
+ * delete your copy if you may not.
+ */
+export interface PostChanged {
+  /** Seq of the post. */
   seq?: number;
 }
 

@@ -1,0 +1,285 @@
+package conversation
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A post is a message of a tribe or of a page. It is in the log like any other, so files, polls, edits, exports and
+// erasure work for it, too. But a membership does not say who may read it. A Reader decides that at each reading: it
+// is a part of the conversation's Reach, which every door uses.
+
+// Like is the reaction that counts as a like.
+const Like = "❤"
+
+// MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
+const MaxChosen = 100
+
+// The tables of posts. The features posts and reactions write them.
+var (
+	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
+	Reactions      = entity.TableBy[pb.ReactionKey]()
+	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
+)
+
+// HasPosts reports whether the messages of a conversation are posts.
+func HasPosts(v entity.Viewer) bool {
+	is := Of(v).GetType()
+	return is == pb.Conversation_TRIBE || is == pb.Conversation_PAGE
+}
+
+// ReadOneByOne reports whether no message here is certain to be for all members: in a tribe and in comments,
+// a block hides two people from each other.
+func ReadOneByOne(v entity.Viewer) bool {
+	is := Of(v).GetType()
+	return is == pb.Conversation_TRIBE || is == pb.Conversation_THREAD
+}
+
+// ForFewer reports whether the message at seq is a post that its author has not meant for all members.
+func ForFewer(v entity.Viewer, seq uint64) bool {
+	if !HasPosts(v) {
+		return false
+	}
+	row, _ := PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
+	return row.GetKind() > pb.Readers_MEMBERS
+}
+
+// Publish is Send for a message that may be a post with its own readers. readers may be nil.
+func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint64, error) {
+	if readers == nil {
+		return Send(tx, message), nil
+	}
+	row := &pb.PostSettings{}
+	if err := Address(tx, row, readers); err != nil {
+		return 0, err
+	}
+	seq := tx.Head().Seq + 1
+	putSettings(tx, seq, row) // First, because the event depends on it.
+	Send(tx, message)
+	recountPost(tx, seq)
+	return seq, nil
+}
+
+// Address checks the readers that the caller has chosen for a post, and writes them into its settings.
+func Address(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
+	info, kind := Of(v), cmp.Or(readers.Kind, pb.Readers_MEMBERS)
+	switch {
+	case !HasPosts(v):
+		return entity.Errorf(entity.Invalid, "only the posts of tribes and pages have readers of their own")
+	case pb.Readers_Kind_name[int32(kind)] == "":
+		return entity.Errorf(entity.Invalid, "there are no readers of the kind %d", kind)
+	case kind == pb.Readers_PUBLIC && !OpenToStrangers(info):
+		return entity.Errorf(entity.Denied, "only a public tribe can have public posts")
+	case kind > pb.Readers_MEMBERS && v.Caller().IsTenant():
+		return entity.Errorf(entity.Invalid, "the app can only post for all members, or for everybody")
+	case (kind == pb.Readers_CHOSEN) != (len(readers.UserIds) > 0):
+		return entity.Errorf(entity.Invalid, "user_ids lists the readers for the kind CHOSEN, and is empty for all others")
+	case len(readers.UserIds) > MaxChosen:
+		return entity.Errorf(entity.TooLarge, "at most %d people can be chosen as readers", MaxChosen)
+	case kind == pb.Readers_MEMBERS, kind == pb.Readers_FOLLOWERS && info.Type == pb.Conversation_PAGE:
+		kind = pb.Readers_KIND_UNSPECIFIED // Most posts then need no row.
+	}
+	row.Kind, row.Chosen = kind, nil
+	for i, id := range readers.UserIds {
+		m, here := Member(v, id)
+		if !here {
+			return entity.Errorf(entity.Invalid, "only members or followers can be chosen, and number %d of user_ids is none", i+1)
+		}
+		row.Chosen = append(row.Chosen, m.Number)
+	}
+	slices.Sort(row.Chosen)
+	row.Chosen = slices.Compact(row.Chosen)
+	return nil
+}
+
+// OpenToStrangers reports whether people who are not members can read the public posts of a conversation.
+func OpenToStrangers(info *pb.Conversation) bool {
+	return info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen
+}
+
+// Resettle stores other settings for a post.
+func Resettle(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
+	putSettings(tx, seq, row)
+	recountPost(tx, seq)
+}
+
+func putSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
+	if key := (pb.PostSettingsKey{Seq: seq}); row.SizeVT() > 0 {
+		PostSettings.Put(tx, key, row)
+	} else if PostSettings.Has(tx, key) {
+		PostSettings.Delete(tx, key)
+	}
+}
+
+// recountPost makes a post for fewer count as unread for nobody: the count is the same for all members.
+func recountPost(tx *entity.Tx, seq uint64) {
+	ordinal := tx.Event(seq).Ordinal()
+	if fewer := ForFewer(tx, seq); fewer || marked.Has(tx, markKey(0, markGone, ordinal/markBlock)) {
+		setMark(tx, 0, markGone, ordinal, fewer)
+	}
+}
+
+// Post returns the post at seq if the caller may read it, whether they are a member or not. If they may not,
+// the error is the same as if there were none.
+func Post(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
+	if e := v.Event(seq); e != nil && ReaderOf(v, v.Caller()).Reads(e) {
+		return e, e.Body.(*pb.MessageSent), nil
+	}
+	return nil, nil, NoPost()
+}
+
+// NoPost is the error for a post that does not exist, or that the caller may not read.
+func NoPost() error {
+	return entity.Errorf(entity.NotFound, "there is no such post, or it is not for you")
+}
+
+// A Reader decides which posts of a conversation one person may read. It asks each author only once.
+type Reader struct {
+	v      entity.Viewer
+	who    entity.Caller
+	member *pb.Member // nil: they have never been one
+	shown  map[shownKey]bool
+}
+
+type shownKey struct {
+	author string
+	kind   pb.Readers_Kind
+}
+
+// ReaderOf returns the Reader for a person.
+func ReaderOf(v entity.Viewer, who entity.Caller) *Reader {
+	return &Reader{v: v, who: who, member: person(v, who)}
+}
+
+// Member returns the reader's row if they are a current member, or nil.
+func (r *Reader) Member() *pb.Member {
+	if present(r.member) {
+		return r.member
+	}
+	return nil
+}
+
+// Reads reports whether an event is a post that stands, and that the person may read.
+func (r *Reader) Reads(e *entity.Event) bool {
+	kind, may := r.admits(e)
+	return may && (kind == 0 || r.shownBy(e.By, kind))
+}
+
+// admits is the part of Reads that the conversation knows itself. Unless kind is 0, the author must agree, too.
+func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
+	sent, ok := e.Body.(*pb.MessageSent)
+	if !ok || sent.Revoked || !HasPosts(r.v) || e.Seq < Of(r.v).Begins {
+		return 0, false
+	}
+	if e.By != "" && e.By == r.who.User || r.who.IsTenant() {
+		return 0, true
+	}
+	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
+	switch kind = row.GetKind(); {
+	case !present(r.member):
+		may = kind == pb.Readers_PUBLIC && r.Visits()
+	case !(entity.Reach{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
+	case kind <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES):
+		return 0, true // Otherwise a block would hide a post from the moderators.
+	case kind <= pb.Readers_MEMBERS:
+		kind, may = pb.Readers_MEMBERS, true
+	case kind == pb.Readers_CHOSEN:
+		kind, may = pb.Readers_MEMBERS, e.By != "" && slices.Contains(row.Chosen, r.member.Number)
+	default:
+		may = e.By != "" && kind != pb.Readers_ONLY_ME
+	}
+	if e.By == "" {
+		return 0, may
+	}
+	return kind, may
+}
+
+// Visits reports whether the person may read public posts without being a member.
+func (r *Reader) Visits() bool {
+	info := Of(r.v)
+	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
+}
+
+// shownBy asks an author. Without an answer, nothing is shown.
+func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
+	key := shownKey{author, kind}
+	yes, known := r.shown[key]
+	if !known {
+		said, _ := entity.Ask[*pb.PostShownResponse](r.v, &pb.PostShownRequest{Author: author, Reader: r.who.User, Kind: kind})
+		if yes = said.GetYes(); r.shown == nil {
+			r.shown = map[shownKey]bool{}
+		}
+		r.shown[key] = yes
+	}
+	return yes
+}
+
+// hides is the Hidden of a Reach in a tribe or on a page. Of a page it judges only the posts for fewer: a block ends a
+// follow, and who has followed keeps what they have read, as in a channel.
+func (r *Reader) hides(seq uint64) bool {
+	if !ReadOneByOne(r.v) && !ForFewer(r.v, seq) {
+		return false
+	}
+	e := r.v.Event(seq)
+	if e == nil || e.Type.Class != pb.Class_HISTORY {
+		return false // It may name the seq of a post, but no person and no words: see veil.
+	}
+	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.Reads(e)
+}
+
+// WhoReads returns those of some members who may read the message at seq. It asks for all of them at once.
+func WhoReads(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Member) {
+	if len(members) == 0 || !ReadOneByOne(v) && !ForFewer(v, seq) {
+		return members
+	}
+	post := v.Event(seq)
+	var asks []*pb.PostShownRequest
+	var unsure []*pb.Member
+	for _, m := range members {
+		switch kind, may := ReaderOf(v, Named(v, m.UserId)).admits(post); {
+		case may && kind == 0:
+			they = append(they, m)
+		case may:
+			asks, unsure = append(asks, &pb.PostShownRequest{Author: post.By, Reader: m.UserId, Kind: kind}), append(unsure, m)
+		}
+	}
+	for i, said := range entity.AskAll[*pb.PostShownResponse](v, asks) {
+		if said.Reply.GetYes() {
+			they = append(they, unsure[i])
+		}
+	}
+	return they
+}
+
+// veil implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
+// a post do not say who has caused them.
+func veil(tx *entity.Tx, body entity.Message) entity.Veil {
+	if !HasPosts(tx) {
+		return entity.Unveiled
+	}
+	switch body.(type) {
+	case *pb.MessageSent:
+		if ReadOneByOne(tx) || ForFewer(tx, tx.Head().Seq) {
+			return entity.Veiled
+		}
+	case interface{ GetSeq() uint64 }:
+		if ReadOneByOne(tx) {
+			return entity.Unsigned
+		}
+	}
+	return entity.Unveiled
+}
+
+// Likes returns how many people like a post or a comment, and whether a member does, who may be nil.
+func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool) {
+	all, _ := ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
+	i := slices.IndexFunc(all.GetEmoji(), func(r *pb.Reacting) bool { return r.Emoji == Like })
+	if i < 0 {
+		return 0, false
+	}
+	own, _ := Reactions.Get(v, pb.ReactionKey{Seq: seq, Member: m.GetNumber()})
+	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
+}

@@ -1,0 +1,92 @@
+package conversation
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A thread has the comments on a post. It has no members of its own, but asks the tribe or the page above at each use,
+// so a ban holds in all threads at once, without a row in any of them. Whoever writes or likes gets a number and the row
+// of a former member, which ends with their last comment: that much stays theirs, to delete and to export.
+//
+// RequireMember refuses everybody here. So a feature works in threads only if it asks for a right, or only reads.
+
+// IsThread reports whether the conversation is a thread.
+func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
+
+// Above returns what the tribe or page says about somebody and the post of this thread. Without an answer they may do nothing.
+func Above(v entity.Viewer, userID string) *pb.PostStandingResponse {
+	info := Of(v)
+	if info.GetDissolvedAt() != 0 {
+		return nil
+	}
+	said, _ := entity.Ask[*pb.PostStandingResponse](v, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: userID})
+	return said
+}
+
+// participant is person, except that whoever may read the post of a thread counts as its member. Their number may be 0.
+func participant(v entity.Viewer, c entity.Caller) *pb.Member {
+	m := person(v, c)
+	if present(m) || !IsThread(v) || !Above(v, c.User).GetReads() {
+		return m
+	}
+	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.Everything.Intervals}
+}
+
+// requireInThread is Require for a thread. In a command it gives the caller a number.
+func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
+	me := participant(v, v.Caller())
+	if !present(me) {
+		return nil, NoPost()
+	}
+	if err := RequireRight(v, me, right); err != nil {
+		return nil, err
+	}
+	if tx, ok := v.(*entity.Tx); ok && me.Number == 0 && !v.Caller().IsTenant() {
+		if err := Seatable(tx, me.UserId); err != nil {
+			return nil, err
+		}
+		info := Info.Edit(tx)
+		key, row := enroll(tx, info, me.UserId)
+		row.Readable, me.Number = []*pb.Interval{{From: 1, Through: 1}}, row.Number
+		Members.Put(tx, key, row)
+		Info.Put(tx, info)
+		tx.Tell(tx.Caller().Ref(), &pb.LeadToPageRequest{UserId: me.UserId, ConversationId: tx.Self().ID})
+	}
+	return me, nil
+}
+
+// NoteComment extends what stays the caller's own to the end of the log.
+func NoteComment(tx *entity.Tx) {
+	key := memberKey(tx, tx.Caller().User)
+	if m := Members.Edit(tx, key); m.Number != 0 {
+		m.Readable[0].Through = tx.Head().Seq
+		Members.Put(tx, key, m)
+	}
+}
+
+// threadReach returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
+func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
+	if viewer.IsTenant() {
+		return entity.Reach{Intervals: tenant(v).GetReadable(), Silent: true}
+	}
+	above, reader := Above(v, viewer.User), ReaderOf(v, viewer)
+	reach, kind := entity.Reach{Intervals: reader.member.GetReadable(), Silent: true}, pb.Readers_PUBLIC
+	if above.GetReads() {
+		reach.Intervals = entity.Everything.Intervals
+	}
+	if above.GetMember() {
+		kind = pb.Readers_MEMBERS
+	}
+	reach.Hidden = func(seq uint64) bool {
+		switch e := v.Event(seq); {
+		case e == nil || e.By == viewer.User || above.GetModerates():
+			return false
+		case !above.GetReads():
+			return true
+		default:
+			return e.By != "" && !reader.shownBy(e.By, kind)
+		}
+	}
+	return reach
+}

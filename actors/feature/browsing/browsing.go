@@ -1,0 +1,133 @@
+// Package browsing keeps two lists that belong to a person alone: their favourite posts, and what they have looked at.
+// Both only name posts, and no tribe learns of them.
+package browsing
+
+import (
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is favourites and browsing records.
+var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
+	entity.Command(setFavourite),
+	entity.Query(listFavourites),
+
+	entity.Command(note),
+	entity.Query(listBrowsed),
+	entity.Command(pause),
+	entity.Command(deleteBrowsed),
+}}
+
+var _ = entity.NewSpan("browsing_life", 90*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+	About: "is how long people find a post or a tribe in the list of what they have looked at. 90 d."})
+
+// Each list is returned whole, so it must fit into a frame.
+const (
+	maxFavourites  = 500
+	maxBrowsed     = 300
+	maxFolderChars = 32
+)
+
+var (
+	favourites = entity.TableBy[pb.FavouriteKey]()
+	browsed    = entity.TableBy[pb.BrowsedKey]()
+	paused     = entity.OneRow[pb.BrowsingPaused]()
+)
+
+// requireOwn checks the caller, and the id that they want to store.
+func requireOwn(tx *entity.Tx, conversation uint64) error {
+	if conversation == 0 || conversation >= 1<<entity.NumberBits {
+		return entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe or a page")
+	}
+	return user.Claim(tx, tx.Caller().User)
+}
+
+func setFavourite(tx *entity.Tx, req *pb.SetFavouriteRequest) (*pb.SetFavouriteResponse, error) {
+	if err := requireOwn(tx, req.ConversationId); err != nil {
+		return nil, err
+	}
+	key := pb.FavouriteKey{Conversation: req.ConversationId, Post: req.Seq}
+	switch old, had := favourites.Get(tx, key); {
+	case req.Seq == 0 || req.Seq >= 1<<entity.NumberBits:
+		return nil, entity.Errorf(entity.Invalid, "seq must be the seq of a post")
+	case utf8.RuneCountInString(req.Folder) > maxFolderChars || strings.ContainsFunc(req.Folder, unicode.IsControl):
+		return nil, entity.Errorf(entity.Invalid, "the name of a folder has at most %d characters, and no control characters", maxFolderChars)
+	case req.On == had && (!had || old.Folder == req.Folder):
+		return &pb.SetFavouriteResponse{}, nil // Nothing changes, so there is no event.
+	case !req.On:
+		favourites.Delete(tx, key)
+	case !had && len(user.Beyond(favourites.Scan(tx, nil), maxFavourites-1)) > 0:
+		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d favourites: remove some", maxFavourites)
+	default:
+		favourites.Put(tx, key, &pb.Favourite{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli(), Folder: req.Folder})
+	}
+	tx.Emit(&pb.FavouritesChanged{})
+	return &pb.SetFavouriteResponse{}, nil
+}
+
+func listFavourites(v *entity.View, _ *pb.ListFavouritesRequest) (*pb.ListFavouritesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return &pb.ListFavouritesResponse{Favourites: user.LatestFirst(favourites.Scan(v, nil))}, nil
+}
+
+// note emits no event, and has no request id: both would outlast the record when the person deletes it.
+func note(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse, error) {
+	if err := requireOwn(tx, req.ConversationId); err != nil {
+		return nil, err
+	}
+	if req.Seq >= 1<<entity.NumberBits {
+		return nil, entity.Errorf(entity.Invalid, "seq must be the seq of a post, or 0")
+	}
+	if paused.Has(tx) {
+		return &pb.NoteBrowsedResponse{}, nil
+	}
+	key := pb.BrowsedKey{Conversation: req.ConversationId, Post: req.Seq}
+	if !browsed.Has(tx, key) {
+		for _, oldest := range user.Beyond(browsed.Scan(tx, nil), maxBrowsed-1) {
+			browsed.Delete(tx, oldest)
+		}
+	}
+	browsed.Put(tx, key, &pb.Browsed{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
+	return &pb.NoteBrowsedResponse{}, nil
+}
+
+func listBrowsed(v *entity.View, _ *pb.ListBrowsedRequest) (*pb.ListBrowsedResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return &pb.ListBrowsedResponse{Records: user.LatestFirst(browsed.Scan(v, nil)), Paused: paused.Has(v)}, nil
+}
+
+func pause(tx *entity.Tx, req *pb.PauseBrowsingRequest) (*pb.PauseBrowsingResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	switch {
+	case req.Paused == paused.Has(tx):
+	case req.Paused:
+		paused.Put(tx, &pb.BrowsingPaused{At: tx.Now().UnixMilli()})
+	default:
+		paused.Delete(tx)
+	}
+	return &pb.PauseBrowsingResponse{}, nil
+}
+
+func deleteBrowsed(tx *entity.Tx, req *pb.DeleteBrowsedRequest) (*pb.DeleteBrowsedResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if key := (pb.BrowsedKey{Conversation: req.ConversationId, Post: req.Seq}); req.All {
+		browsed.DeleteAll(tx, nil)
+	} else if browsed.Has(tx, key) {
+		browsed.Delete(tx, key)
+	}
+	return &pb.DeleteBrowsedResponse{}, nil
+}

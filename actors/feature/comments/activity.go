@@ -1,0 +1,137 @@
+package comments
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Comments count as unread for nobody. Those whom one concerns get a notice instead: one row for each post.
+
+var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
+
+const (
+	// maxNotices bounds those of one person. The oldest one makes room.
+	maxNotices = 100
+	// maxMentioned bounds the people who hear that one text mentions them. 5, as in a large group.
+	maxMentioned = 5
+	// authorPace is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
+	authorPace = 5 * time.Second
+)
+
+var notices = entity.TableBy[pb.PostNoticeKey]()
+
+// mentionedIn returns the first people whom a message mentions, without the caller.
+func mentionedIn(tx *entity.Tx, sent *pb.MessageSent) []string {
+	all := slices.DeleteFunc(conversation.Mentioned(sent), func(id string) bool { return id == tx.Caller().User })
+	return all[:min(len(all), maxMentioned)]
+}
+
+// notifyMentioned runs on the tribe or the page, for a new post.
+func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
+	var members []*pb.Member
+	for _, id := range mentionedIn(tx, sent) {
+		if m, here := conversation.Member(tx, id); here {
+			members = append(members, m)
+		}
+	}
+	for _, m := range conversation.WhoReads(tx, tx.Head().Message, members) {
+		tell(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, ConversationId: tx.Self().ID, Seq: tx.Head().Message, Why: pb.PostNotice_MENTIONED})
+	}
+}
+
+// notifyConcerned runs on the thread, for a new comment. Only members who can read it hear of it.
+func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, author string) {
+	info, me := conversation.Of(tx), tx.Caller().User
+	var all []*pb.NotifyOfPostRequest
+	var above []*pb.PostStandingRequest
+	var shown []*pb.PostShownRequest
+	add := func(id string, why pb.PostNotice_Why) {
+		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
+			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.Under, Seq: info.Post, Why: why})
+			above = append(above, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: id})
+			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: pb.Readers_MEMBERS})
+		}
+	}
+	for _, id := range mentionedIn(tx, sent) {
+		add(id, pb.PostNotice_MENTIONED)
+	}
+	if sent.ReplyTo != 0 {
+		add(tx.Event(sent.ReplyTo).By, pb.PostNotice_REPLIED)
+	}
+	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); me != author && (since < 0 || since >= authorPace) {
+		thread.NotifiedAt = tx.Now().UnixMilli()
+		add(author, pb.PostNotice_COMMENTED)
+	}
+	standings := entity.AskAll[*pb.PostStandingResponse](tx, above)
+	for i, said := range entity.AskAll[*pb.PostShownResponse](tx, shown) {
+		if said.Reply.GetYes() && standings[i].Reply.GetMember() {
+			tell(tx, all[i])
+		}
+	}
+}
+
+func tell(tx *entity.Tx, notice *pb.NotifyOfPostRequest) {
+	tx.Tell(entity.User(tx.Self().Tenant, notice.UserId), notice)
+}
+
+// notify runs on the person whom a post or a comment concerns.
+func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
+	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || user.HasBlocked(tx, tx.Caller()) {
+		return &pb.NotifyOfPostResponse{}, nil
+	}
+	key := pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}
+	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Why: req.Why, At: tx.Now().UnixMilli(), Unread: true}
+	old, _ := notices.Get(tx, key)
+	if old.GetUnread() {
+		row.Why = max(row.Why, old.Why) // A mention says more than a comment.
+	}
+	notices.Put(tx, key, row)
+	if !old.GetUnread() {
+		for _, oldest := range user.Beyond(notices.Scan(tx, nil), maxNotices) {
+			notices.Delete(tx, oldest)
+		}
+		emitUnread(tx)
+	}
+	return &pb.NotifyOfPostResponse{}, nil
+}
+
+func emitUnread(tx *entity.Tx) {
+	event := &pb.ActivityChanged{}
+	for _, row := range notices.Scan(tx, nil) {
+		if row.Unread {
+			event.Unread++
+		}
+	}
+	tx.EmitUnsigned(event)
+}
+
+func activity(v *entity.View, _ *pb.ActivityRequest) (*pb.ActivityResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return &pb.ActivityResponse{Notices: user.LatestFirst(notices.Scan(v, nil))}, nil
+}
+
+func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivitySeenResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	marked := false
+	for key, row := range notices.Scan(tx, nil) {
+		if row.Unread && (req.ConversationId == 0 || key == pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}) {
+			row = row.CloneVT()
+			row.Unread, marked = false, true
+			notices.Put(tx, key, row)
+		}
+	}
+	if marked {
+		emitUnread(tx)
+	}
+	return &pb.MarkActivitySeenResponse{}, nil
+}

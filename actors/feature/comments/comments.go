@@ -1,0 +1,197 @@
+// Package comments keeps the comments on posts. Those on one post are a conversation, its thread, in which the features
+// messages and reactions write; package conversation decides who may (threads.go there).
+//
+// comments.go opens and ends threads, lists.go keeps the comments in two levels and in their orders, announce.go tells
+// those who have a thread open, and activity.go those whom a comment concerns.
+package comments
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature is the comments feature.
+var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
+	entity.Command(open),
+	entity.Command(begun),
+	entity.Command(review),
+	entity.Command(endPage),
+	entity.After(postChanged),
+
+	entity.After(written),
+	entity.After(edited),
+	entity.After(reacted),
+	entity.After(revoked),
+	entity.After(expired),
+
+	entity.Query(list),
+	entity.Query(glance),
+	entity.Command(unlistPage),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Command(announce),
+
+	entity.Command(notify),
+	entity.Query(activity),
+	entity.Command(markSeen),
+}}
+
+var maxCommentUTF16 = entity.NewCount("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Least: 1, Most: 4096,
+	About: "bounds the text of a comment. 1,000: whoever has more to say can write a post."})
+
+// goneAtOnce is the number of threads or comments that one Step looks at after they have expired.
+const goneAtOnce = 20
+
+var (
+	threads   = entity.OneRow[pb.Thread]()
+	discussed = entity.TableBy[pb.DiscussedPostKey]()
+)
+
+// requireReader asks the tribe or page itself, because a thread that does not exist yet does not know it.
+func requireReader(v entity.Viewer, above, post uint64) (*pb.PostStandingResponse, error) {
+	said, err := entity.Ask[*pb.PostStandingResponse](v, &pb.PostStandingRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
+	if err == nil && (!said.Reads || conversation.Of(v).GetDissolvedAt() != 0) {
+		return nil, conversation.NoPost()
+	}
+	return said, err
+}
+
+func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, error) {
+	if _, err := requireReader(tx, req.ConversationId, req.Seq); err != nil {
+		return nil, err
+	}
+	switch info := conversation.Of(tx); {
+	case info == nil:
+		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, Under: req.ConversationId, Post: req.Seq})
+		tx.EmitUnsigned(&pb.ThreadOpened{})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadBegunRequest{Seq: req.Seq})
+	case info.Under != req.ConversationId || info.Post != req.Seq: // The probability is 1 in 2^52.
+		return nil, entity.Errorf(entity.Conflict, "this post cannot have comments: their number is already in use")
+	}
+	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, nil
+}
+
+// begun runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
+func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
+	if conversation.Stands(tx, req.Seq) {
+		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
+	} else {
+		tellThread(tx, req.Seq, true)
+	}
+	return &pb.ThreadBegunResponse{}, nil
+}
+
+func tellThread(tx *entity.Tx, post uint64, gone bool) {
+	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), &pb.ReviewThreadRequest{Gone: gone})
+}
+
+func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
+	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
+		tellThread(tx, changed.Seq, false)
+	}
+	return nil
+}
+
+// endThread runs on the tribe or the page.
+func endThread(tx *entity.Tx, post uint64) {
+	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
+		discussed.Delete(tx, key)
+		tellThread(tx, post, true)
+	}
+}
+
+func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
+	left := goneAtOnce
+	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
+		if left--; left < 0 {
+			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
+			break
+		}
+		endThread(tx, key.Seq)
+	}
+	return &pb.EndThreadsResponse{}, nil
+}
+
+// review makes the gateway check who may still watch. If the post is gone, it deletes all comments.
+func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadResponse, error) {
+	if !conversation.IsThread(tx) {
+		return &pb.ReviewThreadResponse{}, nil
+	}
+	tx.SignalWatchers(&pb.AccessChanged{})
+	if req.Gone && conversation.Of(tx).DissolvedAt == 0 {
+		last := tx.Head().Seq
+		conversation.Dissolve(tx, &pb.GroupDissolved{})
+		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: last})
+	}
+	return &pb.ReviewThreadResponse{}, nil
+}
+
+func written(tx *entity.Tx, sent *pb.MessageSent) error {
+	if conversation.HasPosts(tx) {
+		notifyMentioned(tx, sent)
+	}
+	if !conversation.IsThread(tx) {
+		return nil
+	}
+	if err := validate(tx, sent.Content); err != nil {
+		return err
+	}
+	conversation.NoteComment(tx)
+	thread := threads.Edit(tx)
+	thread.Total++
+	enlist(tx, tx.Head().Message, sent.ReplyTo)
+	if !tx.Caller().IsTenant() {
+		above := conversation.Above(tx, tx.Caller().User)
+		thread.Members = above.GetMembers()
+		notifyConcerned(tx, thread, sent, above.GetAuthor())
+	}
+	changed(tx, thread)
+	return nil
+}
+
+func validate(tx *entity.Tx, c *pb.Content) error {
+	switch most := maxCommentUTF16.Of(tx); {
+	case c.GetText() == nil && c.GetImage() == nil && c.GetSticker() == nil && c.GetSharedPost() == nil, !conversation.Sendable(tx, c):
+		return entity.Errorf(entity.Invalid, "a comment is a text, a picture, a sticker or a shared post")
+	case conversation.UTF16Units(conversation.Words(c)) > most:
+		return entity.Errorf(entity.TooLarge, "a comment has at most %d UTF-16 units", most)
+	}
+	return nil
+}
+
+func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+	if !conversation.IsThread(tx) {
+		return nil
+	}
+	conversation.NoteComment(tx)
+	changed(tx, threads.Edit(tx))
+	sent, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
+	return validate(tx, sent.GetContent())
+}
+
+func reacted(tx *entity.Tx, change *pb.Reacted) error {
+	if conversation.IsThread(tx) {
+		likes, _ := conversation.Likes(tx, change.Seq, nil)
+		revise(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
+	}
+	return nil
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	if conversation.HasPosts(tx) {
+		endThread(tx, gone.Seq)
+	} else if conversation.IsThread(tx) {
+		unlist(tx, gone.Seq)
+	}
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	if conversation.HasPosts(tx) {
+		tx.Continue(&pb.EndThreadsRequest{From: gone.From, Through: gone.Through})
+	} else if conversation.IsThread(tx) {
+		tx.Continue(&pb.UnlistCommentsRequest{From: gone.From, Through: gone.Through})
+	}
+	return nil
+}

@@ -1,0 +1,247 @@
+package comments
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The lists of the comments under the post. No comment has these seqs, so the lists of replies can be named by theirs.
+const (
+	byTime uint64 = 0
+	byHeat uint64 = 1
+)
+
+const (
+	// usualPage and maxPage are numbers of comments.
+	usualPage = 20
+	maxPage   = 100
+	// lookedAtOnce bounds the comments that one query looks at to find those for its reader.
+	lookedAtOnce = 300
+	// glanced is the number of comments that are shown with a post. They are among the last glancedAmong.
+	glanced      = 2
+	glancedAmong = 8
+)
+
+var (
+	comments = entity.TableBy[pb.CommentKey]()
+	listed   = entity.TableBy[pb.ListedCommentKey]()
+)
+
+// entries returns the places of a comment in the lists.
+func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
+	switch {
+	case c == nil || c.Gone && c.Replies == 0:
+		return nil
+	case c.Parent != 0:
+		return []pb.ListedCommentKey{{List: c.Parent, Seq: seq}}
+	}
+	return []pb.ListedCommentKey{{List: byTime, Seq: seq}, {List: byHeat, Rank: math.MaxUint32 - c.Likes - c.Replies, Seq: seq}}
+}
+
+// enlist adds a new comment. A reply to a reply stands under the same comment, so there are two levels.
+func enlist(tx *entity.Tx, seq, replyTo uint64) {
+	row := &pb.Comment{}
+	if answered, ok := comments.Get(tx, pb.CommentKey{Seq: replyTo}); ok {
+		row.Parent = cmp.Or(answered.Parent, replyTo)
+		revise(tx, row.Parent, func(c *pb.Comment) { c.Replies++ })
+	}
+	store(tx, seq, nil, row)
+}
+
+// revise changes the row of a comment, if it has one.
+func revise(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
+	if old, ok := comments.Get(tx, pb.CommentKey{Seq: seq}); ok {
+		row := old.CloneVT()
+		change(row)
+		store(tx, seq, old, row)
+	}
+}
+
+// store replaces the row of a comment, and moves it in the lists.
+func store(tx *entity.Tx, seq uint64, old, row *pb.Comment) {
+	before, after := entries(seq, old), entries(seq, row)
+	for _, key := range before {
+		if !slices.Contains(after, key) {
+			listed.Delete(tx, key)
+		}
+	}
+	for _, key := range after {
+		if !slices.Contains(before, key) {
+			listed.Put(tx, key, &pb.ListedComment{})
+		}
+	}
+	if len(after) == 0 {
+		comments.Delete(tx, pb.CommentKey{Seq: seq})
+	} else {
+		comments.Put(tx, pb.CommentKey{Seq: seq}, row)
+	}
+}
+
+// unlist is for a comment that was deleted.
+func unlist(tx *entity.Tx, seq uint64) {
+	row, ok := comments.Get(tx, pb.CommentKey{Seq: seq})
+	if !ok || row.Gone {
+		return
+	}
+	revise(tx, seq, func(c *pb.Comment) { c.Gone, c.Likes = true, 0 })
+	revise(tx, row.Parent, func(c *pb.Comment) { c.Replies-- })
+	thread := threads.Edit(tx)
+	thread.Total--
+	changed(tx, thread)
+}
+
+func unlistPage(tx *entity.Tx, req *pb.UnlistCommentsRequest) (*pb.UnlistCommentsResponse, error) {
+	var page []uint64
+	for key := range comments.ScanRange(tx, pb.CommentKey{Seq: req.From}, pb.CommentKey{Seq: req.Through + 1}) {
+		if len(page) == goneAtOnce {
+			tx.Continue(&pb.UnlistCommentsRequest{From: key.Seq, Through: req.Through})
+			break
+		}
+		page = append(page, key.Seq)
+	}
+	for _, seq := range page {
+		unlist(tx, seq)
+	}
+	return &pb.UnlistCommentsResponse{}, nil
+}
+
+func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse, error) {
+	above, err := requireReader(v, req.ConversationId, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := order(v, req)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListCommentsResponse{Refusal: above.Refusal, Deletes: slices.Contains(above.Rights, pb.Right_DELETE_MESSAGES)}
+	if !conversation.IsThread(v) {
+		return resp, nil
+	}
+	thread, _ := threads.Get(v)
+	resp.ThreadId, resp.Total = v.Self().ID, thread.GetTotal()
+	reach, limit := v.Reach(v.Caller()), int(min(cmp.Or(req.Limit, usualPage), maxPage))
+	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
+	for key := range keys {
+		if looked++; looked > lookedAtOnce || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "-" + entity.Cursor(last.Seq)
+			break
+		}
+		if item := show(v, reach, key.Seq); item.Content != nil || item.Replies > 0 {
+			resp.Comments, bytes = append(resp.Comments, item), bytes+entity.Weight(item)
+		}
+		last = key
+	}
+	return resp, nil
+}
+
+// order yields the entries of the list that a request names, after its cursor.
+func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedCommentKey], error) {
+	last := pb.ListedCommentKey{List: req.Parent}
+	switch {
+	case pb.ListCommentsRequest_Order_name[int32(req.Order)] == "":
+		return nil, entity.Errorf(entity.Invalid, "there is no order %d", req.Order)
+	case req.Parent == byHeat:
+		return nil, entity.Errorf(entity.NotFound, "there is no comment %d", req.Parent)
+	case req.Order == pb.ListCommentsRequest_HOT && req.Parent == 0:
+		last.List = byHeat
+	case req.Order == pb.ListCommentsRequest_LATEST:
+		last.Seq = math.MaxUint64
+	}
+	if req.Cursor != "" {
+		first, second, _ := strings.Cut(req.Cursor, "-")
+		rank, badRank := strconv.ParseUint(first, 36, 32)
+		seq, badSeq := strconv.ParseUint(second, 36, 64)
+		if badRank != nil || badSeq != nil {
+			return nil, entity.Errorf(entity.Invalid, "this cursor is not from a page of comments")
+		}
+		last.Rank, last.Seq = uint32(rank), seq
+	}
+	rows := listed.ScanAfter(v, nil, last)
+	if req.Order == pb.ListCommentsRequest_LATEST {
+		rows = listed.ScanBefore(v, last)
+	}
+	return func(yield func(pb.ListedCommentKey) bool) {
+		for key := range rows {
+			if key.List != last.List || !yield(key) {
+				return
+			}
+		}
+	}, nil
+}
+
+// show returns a comment as the caller sees it. One that is gone or hidden has only its place.
+func show(v *entity.View, reach entity.Reach, seq uint64) *pb.CommentItem {
+	row, _ := comments.Get(v, pb.CommentKey{Seq: seq})
+	item := &pb.CommentItem{Seq: seq, Parent: row.GetParent(), Replies: row.GetReplies()}
+	event, sent, err := conversation.MessageWithin(v, seq, reach)
+	if err != nil || sent.Content == nil {
+		return item
+	}
+	item.At, item.By, item.Content, item.EditedAt = event.At, event.By, sent.Content, sent.EditedAt
+	if sent.ReplyTo != 0 {
+		if answered, words, err := conversation.MessageWithin(v, sent.ReplyTo, reach); err == nil && !words.Revoked {
+			item.Answers = answered.By
+		}
+	}
+	if row.GetLikes() > 0 {
+		me, _ := conversation.Member(v, v.Caller().User)
+		item.Likes, item.Liked = conversation.Likes(v, seq, me)
+	}
+	return item
+}
+
+func glance(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResponse, error) {
+	thread, _ := threads.Get(v)
+	resp := &pb.GlanceAtThreadResponse{Total: thread.GetTotal()}
+	if resp.Total == 0 {
+		return resp, nil
+	}
+	reach, looked := v.Reach(v.Caller()), 0
+	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byHeat}) {
+		if item := show(v, reach, key.Seq); item.Content != nil {
+			resp.Latest = slices.Insert(resp.Latest, 0, item)
+		}
+		if looked++; looked == glancedAmong || len(resp.Latest) == glanced {
+			break
+		}
+	}
+	return resp, nil
+}
+
+// check counts the comments and their replies again, and compares the lists with them.
+func check(v *entity.View, report func(sentence string)) {
+	total, places, replies := uint32(0), 0, map[uint64]int{}
+	for key, c := range comments.Scan(v, nil) {
+		if replies[key.Seq] += int(c.Replies); !c.Gone {
+			total++
+			replies[c.Parent]--
+		}
+		for _, entry := range entries(key.Seq, c) {
+			if places++; !listed.Has(v, entry) {
+				report(fmt.Sprintf("comment %d is missing in a list", key.Seq))
+			}
+		}
+	}
+	for range listed.Scan(v, nil) {
+		places--
+	}
+	delete(replies, 0)
+	thread, _ := threads.Get(v)
+	wrong := places != 0 || total != thread.GetTotal()
+	for _, more := range replies {
+		wrong = wrong || more != 0
+	}
+	if wrong {
+		report("the counts and lists of the comments differ from the comments")
+	}
+}

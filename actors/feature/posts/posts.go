@@ -1,0 +1,174 @@
+// Package posts shows the posts of tribes and pages to those for whom they are. A post is a message, so the feature messages
+// publishes, edits and deletes it, and conversation.Reader decides who may read it.
+//
+// posts.go lists posts, readers.go changes and explains who they are for, and hashtags.go keeps the lists of hashtags.
+package posts
+
+import (
+	"cmp"
+	"iter"
+	"math"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature is the posts feature.
+var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
+	entity.Query(list),
+	entity.Query(ofPerson),
+	entity.Query(get),
+
+	entity.Command(change),
+	entity.Query(audience),
+	entity.Query(circle),
+	entity.Query(following),
+	entity.Query(shown),
+	entity.Query(standing),
+
+	entity.After(published),
+	entity.After(edited),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.Command(untagPage),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+}}
+
+const (
+	// usualPage and maxPage are numbers of posts: a few screens, and as many threads as one query should ask.
+	usualPage = 20
+	maxPage   = 50
+	// lookedAtOnce bounds the posts that one query looks at to find those for its reader.
+	lookedAtOnce = 200
+)
+
+func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsResponse, error) {
+	return list(v, &pb.ListPostsRequest{Cursor: req.Cursor, Limit: req.Limit, Hashtag: req.Hashtag})
+}
+
+func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, error) {
+	before, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, usualPage), maxPage))
+	if err != nil {
+		return nil, err
+	}
+	resp, reader := &pb.ListPostsResponse{}, conversation.ReaderOf(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() {
+		return resp, nil
+	}
+	looked, bytes := 0, 0
+	for post := range candidates(v, req.Hashtag, reader.Member() != nil, cmp.Or(before, math.MaxUint64)) {
+		if looked++; looked > lookedAtOnce || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.Cursor(post.Seq + 1)
+			break
+		}
+		if reader.Reads(post) {
+			item := show(v, reader, post)
+			resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
+		}
+	}
+	return resp, nil
+}
+
+// candidates yields the posts before a seq that may be for a reader, the latest first. For strangers these are
+// only the posts with settings, because the public ones are among them.
+func candidates(v *entity.View, hashtag string, member bool, before uint64) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		at := func(seq uint64) bool { return yield(cmp.Or(v.Event(seq), &entity.Event{Seq: seq})) } // It may just have expired.
+		switch {
+		case hashtag != "":
+			tag := tagOf(v, hashtag)
+			for key := range tagged.ScanBefore(v, pb.TaggedPostKey{Tag: tag, Seq: before}) {
+				if key.Tag != tag || !at(key.Seq) {
+					return
+				}
+			}
+		case member:
+			v.MessagesBefore(min(before, v.Head().Seq+1), yield)
+		default:
+			for key := range conversation.PostSettings.ScanBefore(v, pb.PostSettingsKey{Seq: before}) {
+				if !at(key.Seq) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {
+	post, _, err := conversation.Post(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.GetPostResponse{Post: show(v, conversation.ReaderOf(v, v.Caller()), post)}, nil
+}
+
+// show returns a post that the reader may read.
+func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.PostItem {
+	info, sent := conversation.Of(v), post.Body.(*pb.MessageSent)
+	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
+	item := &pb.PostItem{
+		ConversationId: v.Self().ID, Seq: post.Seq, At: post.At, By: post.By, Content: sent.Content, EditedAt: sent.EditedAt,
+		Readers: &pb.Readers{Kind: cmp.Or(row.GetKind(), pb.Readers_MEMBERS)}, CommentsClosed: row.GetCommentsClosed(), PageOf: info.PageOf,
+	}
+	if post.By == v.Caller().User {
+		for _, number := range row.GetChosen() {
+			if id := conversation.Name(v, number); id != "" {
+				item.Readers.UserIds = append(item.Readers.UserIds, id)
+			}
+		}
+	}
+	if reader.Member() != nil {
+		author, _ := conversation.Member(v, post.By)
+		item.Role = author.GetRole()
+	} else if !reader.Visits() {
+		return item // It is their own, and they have left: they learn nothing of what has happened since.
+	}
+	me, _ := conversation.Member(v, v.Caller().User)
+	item.Tribe = info.Name
+	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
+	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](v, &pb.GlanceAtThreadRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
+	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
+	return item
+}
+
+// published refuses what has no place among posts, because it is made for people who all hear it at the same time.
+func published(tx *entity.Tx, sent *pb.MessageSent) error {
+	if !conversation.HasPosts(tx) {
+		return nil
+	}
+	if sent.Content.GetLive() != nil || sent.Content.GetImage().GetOnce() {
+		return entity.Errorf(entity.Invalid, "a post cannot be a live location, or a picture that opens once")
+	}
+	return retag(tx, tx.Head().Message, sent.Content)
+}
+
+func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+	if !conversation.HasPosts(tx) {
+		return nil
+	}
+	sent, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
+	return retag(tx, change.Seq, sent.GetContent())
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	if !conversation.HasPosts(tx) {
+		return nil
+	}
+	if key := (pb.PostSettingsKey{Seq: gone.Seq}); conversation.PostSettings.Has(tx, key) {
+		conversation.PostSettings.Delete(tx, key)
+	}
+	return retag(tx, gone.Seq, nil)
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	if !conversation.HasPosts(tx) {
+		return nil
+	}
+	conversation.PostSettings.DeleteRange(tx, pb.PostSettingsKey{Seq: gone.From}, pb.PostSettingsKey{Seq: gone.Through + 1})
+	for key := range tags.ScanRange(tx, pb.PostTagsKey{Seq: gone.From}, pb.PostTagsKey{Seq: gone.Through + 1}) {
+		tx.Continue(&pb.UntagPageRequest{From: key.Seq, Through: gone.Through})
+		break
+	}
+	return nil
+}

@@ -1,0 +1,158 @@
+package posts
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// change lets an author show a post to fewer people also when they are restricted or have left.
+func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, error) {
+	post, _, err := conversation.Post(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	key, wrote := pb.PostSettingsKey{Seq: req.Seq}, post.By == tx.Caller().User
+	old, row := conversation.PostSettings.Edit(tx, key), conversation.PostSettings.Edit(tx, key)
+	if !wrote && (req.Readers != nil || !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)) {
+		return nil, entity.Errorf(entity.Denied, "only the author can change who reads a post, and only they and moderators can close its comments")
+	}
+	if req.Readers != nil {
+		if err := conversation.Address(tx, row, req.Readers); err != nil {
+			return nil, err
+		}
+	}
+	if req.CommentsClosed != nil {
+		row.CommentsClosed = *req.CommentsClosed
+	}
+	if proto.Equal(old, row) {
+		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
+	}
+	if wrote && widens(old, row) && !conversation.Can(tx, me, pb.Right_SEND) {
+		return nil, entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
+	}
+	conversation.Resettle(tx, req.Seq, row)
+	tx.Emit(&pb.PostChanged{Seq: req.Seq})
+	return &pb.ChangePostResponse{}, nil
+}
+
+// widens reports whether somebody might read a post with new settings who could not before.
+func widens(old, row *pb.PostSettings) bool {
+	switch {
+	case row.Kind == pb.Readers_ONLY_ME || old.Kind == pb.Readers_PUBLIC:
+		return false
+	case old.Kind == pb.Readers_KIND_UNSPECIFIED:
+		return row.Kind == pb.Readers_PUBLIC
+	}
+	return !proto.Equal(&pb.PostSettings{Kind: old.Kind, Chosen: old.Chosen}, &pb.PostSettings{Kind: row.Kind, Chosen: row.Chosen})
+}
+
+func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceResponse, error) {
+	me, err := conversation.RequireSender(v)
+	if err != nil {
+		return nil, err
+	}
+	if !conversation.HasPosts(v) {
+		return nil, entity.Errorf(entity.Invalid, "only tribes and pages have posts")
+	}
+	own, err := entity.Ask[*pb.CircleResponse](v, &pb.CircleRequest{})
+	if err != nil {
+		return nil, err
+	}
+	info, resp := conversation.Of(v), &pb.PostAudienceResponse{}
+	offer := func(kind pb.Readers_Kind, people uint32) {
+		resp.Audiences = append(resp.Audiences, &pb.AudienceItem{Kind: kind, AtMost: min(people, info.Members-1)})
+	}
+	if own.Public && conversation.OpenToStrangers(info) {
+		offer(pb.Readers_PUBLIC, info.Members)
+	}
+	offer(pb.Readers_MEMBERS, info.Members)
+	if info.Type == pb.Conversation_TRIBE {
+		page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: me.UserId})
+		if err != nil {
+			return nil, err
+		}
+		offer(pb.Readers_FOLLOWERS, page.Followers)
+	}
+	offer(pb.Readers_FRIENDS, own.Friends)
+	offer(pb.Readers_CHOSEN, conversation.MaxChosen)
+	offer(pb.Readers_ONLY_ME, 0)
+	return resp, nil
+}
+
+// circle runs on the author.
+func circle(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
+	resp := &pb.CircleResponse{Public: !user.Minor(v)}
+	for range user.Friends.Scan(v, nil) {
+		resp.Friends++
+	}
+	return resp, nil
+}
+
+// following runs on the author's page.
+func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse, error) {
+	_, yes := conversation.Member(v, req.UserId)
+	return &pb.FollowingResponse{Yes: yes, Followers: max(1, conversation.Of(v).GetMembers()) - 1}, nil
+}
+
+// shown runs on the author of a post or a comment.
+func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
+	if !user.MayRead(v, user.PersonOf(v, req.Reader), req.Kind) {
+		return &pb.PostShownResponse{}, nil
+	}
+	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
+	if err != nil || reader.Blocks || req.Kind != pb.Readers_FOLLOWERS {
+		return &pb.PostShownResponse{Yes: err == nil && !reader.Blocks}, nil
+	}
+	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
+	return &pb.PostShownResponse{Yes: page.GetYes()}, err
+}
+
+// standing runs on the tribe or the page, for the thread of a post.
+func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
+	reader, post := conversation.ReaderOf(v, conversation.Named(v, req.UserId)), v.Event(req.Seq)
+	me := reader.Member()
+	if post == nil || !reader.Reads(post) || me == nil && !visitsPublic(v, reader, req.Seq) {
+		return &pb.PostStandingResponse{}, nil
+	}
+	all := conversation.RightsOf(v, me)
+	resp := &pb.PostStandingResponse{
+		Reads: true, Member: me != nil, Moderates: conversation.ReadOneByOne(v) && all.Has(pb.Right_DELETE_MESSAGES),
+		Author: post.By, Members: conversation.Of(v).Members,
+	}
+	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
+	if me != nil && post.By == req.UserId {
+		rights |= conversation.SetOf(pb.Right_DELETE_MESSAGES)
+	}
+	if resp.Refusal = whyNoComment(v, me, req.Seq); resp.Refusal == "" {
+		rights |= conversation.SetOf(pb.Right_SEND)
+	}
+	resp.Rights = rights.List()
+	return resp, nil
+}
+
+// visitsPublic reports whether a stranger would read a post. Its author reads it in any case, but not its comments.
+func visitsPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
+	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
+	return row.GetKind() == pb.Readers_PUBLIC && reader.Visits()
+}
+
+// whyNoComment returns a sentence for somebody who reads a post and cannot comment on it, or "". me may be nil.
+func whyNoComment(v *entity.View, me *pb.Member, seq uint64) string {
+	switch row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq}); {
+	case row.GetCommentsClosed():
+		return "the comments on this post are closed"
+	case me == nil && conversation.Of(v).Type == pb.Conversation_PAGE:
+		return "follow this person to comment on their posts"
+	case me == nil:
+		return "join the tribe to write comments"
+	}
+	if err := conversation.RequireRight(v, me, pb.Right_COMMENT); err != nil {
+		return entity.Public(err).Msg
+	}
+	return ""
+}
