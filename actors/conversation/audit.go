@@ -68,7 +68,7 @@ func OriginalsKept(v entity.Viewer) time.Duration {
 func mayKeep(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
 	life := entity.MessageLife.Of(tx)
 	switch {
-	case OriginalsKept(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce():
+	case OriginalsKept(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), ForFewer(tx, message.Seq):
 		return false
 	case life != entity.Unlimited && tx.Now().Sub(tx.Happened(message))+adminLogLife+purgeSlack > life:
 		return false
@@ -98,15 +98,15 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	reach, looked, weight := v.Reach(v.Caller()), 0, 0
+	reach, reader, looked, weight := v.Reach(v.Caller()), ReaderOf(v, v.Caller()), 0, 0
 	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
 		if looked++; looked > actsAtOnce || len(page) == limit {
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
 		act.By = Name(v, row.By)
-		if !overdue(v, act) && wanted(act) && witnessed(reach, row) {
-			if OriginalsKept(v) == 0 || act.Seq != 0 && v.Event(act.Seq) == nil { // The policy has changed.
+		if !overdue(v, act) && wanted(act) && witnessed(reach, reader, row) {
+			if OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) { // The policy has changed, or the author their mind.
 				act.Before, act.After = nil, nil
 			}
 			if weight += entity.Weight(act); weight > entity.MaxPageBytes && len(page) > 0 {
@@ -120,9 +120,18 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 }
 
 // witnessed reports whether a viewer could have seen what an entry is about.
-func witnessed(reach entity.Reach, row *pb.AdminLogRow) bool {
+func witnessed(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
 	missed := func(seq uint64) bool { return seq != 0 && !reach.Covers(seq) }
-	return !slices.ContainsFunc([]uint64{row.Next, row.Wrote}, missed) && (row.Act.Seq == 0 || reach.Allows(row.Act.Seq))
+	switch author := row.Act.UserId; {
+	case slices.ContainsFunc([]uint64{row.Next, row.Wrote, row.Act.Seq}, missed):
+		return false
+	case row.Act.Seq == 0:
+		return true
+	case !HasPosts(r.v):
+		return reach.Allows(row.Act.Seq)
+	default: // Nobody may read a revoked post, so this asks what Reads would have asked.
+		return author == "" || author == r.who.User || Can(r.v, r.member, pb.Right_DELETE_MESSAGES) || r.shownBy(author, pb.Readers_MEMBERS)
+	}
 }
 
 // overdue is also true of what was written by a clock that was ahead.

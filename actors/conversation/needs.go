@@ -15,8 +15,8 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 	if needs == 0 {
 		return nil
 	}
-	me, err := RequireMember(v)
-	if err != nil {
+	me := participant(v, v.Caller())
+	if !present(me) {
 		return nil // No member sends it, but the server.
 	}
 	for _, right := range (needs &^ RightsOf(v, me)).List() {
@@ -33,7 +33,11 @@ func needed(c *pb.Content) (needs Rights) {
 		return SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_FILMS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
 		needs = marksNeed(t.Text.GetEntities())
-	case *pb.Content_Link:
+	case *pb.Content_Post:
+		if needs = marksNeed(t.Post.GetText().GetEntities()); t.Post.GetLink() != nil {
+			needs = SetOf(pb.Right_SEND_LINKS)
+		}
+	case *pb.Content_Link, *pb.Content_SharedPost:
 		needs = SetOf(pb.Right_SEND_LINKS)
 	case *pb.Content_Location:
 		texts[1] = t.Location.GetName()

@@ -16,12 +16,12 @@ import (
 // other person has to accept before me can see anything of them.
 func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
-	if err := seat(tx, info, me, pb.Role_MEMBER, 1); err != nil {
+	if err := seat(tx, info, me, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
 	if side == pb.Side_CLOSED {
 		enrollClosed(tx, info, other) // Their number says nothing about their side.
-	} else if err := seat(tx, info, other, pb.Role_MEMBER, 1); err != nil {
+	} else if err := seat(tx, info, other, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
 	if info.Silent = info.NextNumber - 1; asks {
@@ -82,7 +82,7 @@ func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 		shut(tx, info, m.UserId)
 	case !closed && !present(m):
 		from := tx.Head().Seq + 1
-		if err := seat(tx, info, m.UserId, pb.Role_MEMBER, from); err != nil {
+		if err := seat(tx, info, m.UserId, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, from); err != nil {
 			return err
 		}
 		info.LatestFrom = max(info.LatestFrom, from)

@@ -135,6 +135,7 @@ const (
 	JoinRule_JOIN_RULE_UNSPECIFIED JoinRule = 0
 	JoinRule_INVITED               JoinRule = 1 // Only people who are invited by a member with the permission `invite`.
 	JoinRule_OPEN                  JoinRule = 2 // Also anybody who knows the id of the conversation.
+	JoinRule_BY_REQUEST            JoinRule = 3 // Also anybody who knows the id, asks, and is approved.
 )
 
 // Enum value maps for JoinRule.
@@ -143,11 +144,13 @@ var (
 		0: "JOIN_RULE_UNSPECIFIED",
 		1: "INVITED",
 		2: "OPEN",
+		3: "BY_REQUEST",
 	}
 	JoinRule_value = map[string]int32{
 		"JOIN_RULE_UNSPECIFIED": 0,
 		"INVITED":               1,
 		"OPEN":                  2,
+		"BY_REQUEST":            3,
 	}
 )
 
@@ -189,7 +192,7 @@ const (
 	Right_SEND_FILES       Right_Kind = 5
 	Right_SEND_POLLS       Right_Kind = 6
 	Right_SEND_LINKS       Right_Kind = 7
-	Right_REACT            Right_Kind = 8
+	Right_REACT            Right_Kind = 8 // Whoever is denied it cannot vote either.
 	Right_COMMENT          Right_Kind = 9 // On posts.
 	Right_INVITE           Right_Kind = 10
 	Right_PIN              Right_Kind = 11
@@ -279,6 +282,64 @@ func (Right_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0, 0}
 }
 
+type Admission_How int32
+
+const (
+	Admission_HOW_UNSPECIFIED Admission_How = 0 // They have founded the conversation, or it has no admins.
+	Admission_ADDED           Admission_How = 1 // By a member, without being asked.
+	Admission_OPEN            Admission_How = 2 // Anybody could join.
+	Admission_INVITATION      Admission_How = 3
+	Admission_LINK            Admission_How = 4
+	Admission_APPROVED        Admission_How = 5 // They have asked to join.
+)
+
+// Enum value maps for Admission_How.
+var (
+	Admission_How_name = map[int32]string{
+		0: "HOW_UNSPECIFIED",
+		1: "ADDED",
+		2: "OPEN",
+		3: "INVITATION",
+		4: "LINK",
+		5: "APPROVED",
+	}
+	Admission_How_value = map[string]int32{
+		"HOW_UNSPECIFIED": 0,
+		"ADDED":           1,
+		"OPEN":            2,
+		"INVITATION":      3,
+		"LINK":            4,
+		"APPROVED":        5,
+	}
+)
+
+func (x Admission_How) Enum() *Admission_How {
+	p := new(Admission_How)
+	*p = x
+	return p
+}
+
+func (x Admission_How) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Admission_How) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_conversation_conversation_proto_enumTypes[4].Descriptor()
+}
+
+func (Admission_How) Type() protoreflect.EnumType {
+	return &file_actors_conversation_conversation_proto_enumTypes[4]
+}
+
+func (x Admission_How) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Admission_How.Descriptor instead.
+func (Admission_How) EnumDescriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4, 0}
+}
+
 type Conversation_Type int32
 
 const (
@@ -327,11 +388,11 @@ func (x Conversation_Type) String() string {
 }
 
 func (Conversation_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_conversation_conversation_proto_enumTypes[4].Descriptor()
+	return file_actors_conversation_conversation_proto_enumTypes[5].Descriptor()
 }
 
 func (Conversation_Type) Type() protoreflect.EnumType {
-	return &file_actors_conversation_conversation_proto_enumTypes[4]
+	return &file_actors_conversation_conversation_proto_enumTypes[5]
 }
 
 func (x Conversation_Type) Number() protoreflect.EnumNumber {
@@ -340,7 +401,7 @@ func (x Conversation_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conversation_Type.Descriptor instead.
 func (Conversation_Type) EnumDescriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10, 0}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12, 0}
 }
 
 // Visibility says what people who are not members see of a tribe.
@@ -380,11 +441,11 @@ func (x Conversation_Visibility) String() string {
 }
 
 func (Conversation_Visibility) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_conversation_conversation_proto_enumTypes[5].Descriptor()
+	return file_actors_conversation_conversation_proto_enumTypes[6].Descriptor()
 }
 
 func (Conversation_Visibility) Type() protoreflect.EnumType {
-	return &file_actors_conversation_conversation_proto_enumTypes[5]
+	return &file_actors_conversation_conversation_proto_enumTypes[6]
 }
 
 func (x Conversation_Visibility) Number() protoreflect.EnumNumber {
@@ -393,7 +454,7 @@ func (x Conversation_Visibility) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conversation_Visibility.Descriptor instead.
 func (Conversation_Visibility) EnumDescriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10, 1}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12, 1}
 }
 
 // A Right is something that a member may or may not do. Their rank and their custom roles give them rights.
@@ -442,6 +503,7 @@ type CustomRole struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Allows        []Right_Kind           `protobuf:"varint,3,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
 	Denies        []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
+	Given         bool                   `protobuf:"varint,5,opt,name=given,proto3" json:"given,omitempty"` // Somebody has had it. From then on it cannot get its first right from APPROVE to MANAGE_ROLES.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -504,6 +566,13 @@ func (x *CustomRole) GetDenies() []Right_Kind {
 	return nil
 }
 
+func (x *CustomRole) GetGiven() bool {
+	if x != nil {
+		return x.Given
+	}
+	return false
+}
+
 // A Restriction takes rights from one member. It stays if they leave and come back.
 type Restriction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -557,6 +626,96 @@ func (x *Restriction) GetUntil() int64 {
 	return 0
 }
 
+// MemberRights says what a member may do now.
+type MemberRights struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rights        []Right_Kind           `protobuf:"varint,1,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`
+	Restriction   *Restriction           `protobuf:"bytes,2,opt,name=restriction,proto3" json:"restriction,omitempty"` // Set while a moderator has restricted them.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberRights) Reset() {
+	*x = MemberRights{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberRights) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberRights) ProtoMessage() {}
+
+func (x *MemberRights) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberRights.ProtoReflect.Descriptor instead.
+func (*MemberRights) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MemberRights) GetRights() []Right_Kind {
+	if x != nil {
+		return x.Rights
+	}
+	return nil
+}
+
+func (x *MemberRights) GetRestriction() *Restriction {
+	if x != nil {
+		return x.Restriction
+	}
+	return nil
+}
+
+// Admission says how somebody has become a member.
+type Admission struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Admission) Reset() {
+	*x = Admission{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Admission) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Admission) ProtoMessage() {}
+
+func (x *Admission) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Admission.ProtoReflect.Descriptor instead.
+func (*Admission) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
+}
+
 // AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
 // event that ends its log. The server checks their subscriptions again, and ends those that are over.
 type AccessChanged struct {
@@ -567,7 +726,7 @@ type AccessChanged struct {
 
 func (x *AccessChanged) Reset() {
 	*x = AccessChanged{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -579,7 +738,7 @@ func (x *AccessChanged) String() string {
 func (*AccessChanged) ProtoMessage() {}
 
 func (x *AccessChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[3]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -592,7 +751,7 @@ func (x *AccessChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessChanged.ProtoReflect.Descriptor instead.
 func (*AccessChanged) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{3}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
 }
 
 // BecameLarge is the last event that all members get without a subscription: the conversation has so
@@ -605,7 +764,7 @@ type BecameLarge struct {
 
 func (x *BecameLarge) Reset() {
 	*x = BecameLarge{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +776,7 @@ func (x *BecameLarge) String() string {
 func (*BecameLarge) ProtoMessage() {}
 
 func (x *BecameLarge) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[4]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +789,7 @@ func (x *BecameLarge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BecameLarge.ProtoReflect.Descriptor instead.
 func (*BecameLarge) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
 }
 
 // An Interval is a closed range of seqs. If `through` is 0, the range has no end yet.
@@ -644,7 +803,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +815,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[5]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +828,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Interval) GetFrom() uint64 {
@@ -701,19 +860,24 @@ type Member struct {
 	Since    uint64      `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"` // Last seq of the log when they last joined.
 	// Number of messages when they last joined. Earlier messages do not count as unread for
 	// them.
-	JoinedOrdinal uint64       `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
-	Added         bool         `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                     // Another person has added them. Then they know nobody here until they write.
-	Expelled      bool         `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`               // They were removed, so they cannot fetch files any more.
-	AddedBy       uint32       `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"` // Member number of that other person.
-	Roles         []uint32     `protobuf:"varint,11,rep,packed,name=roles,proto3" json:"roles,omitempty"`             // Ids of their custom roles. They end when the member leaves.
-	Restriction   *Restriction `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`
+	JoinedOrdinal uint64        `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
+	Added         bool          `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                         // Another person has added them. Then they know nobody here until they write.
+	Expelled      bool          `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`                   // They were removed, so they cannot fetch files any more.
+	AddedBy       uint32        `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`     // Member number of that other person.
+	Roles         []uint32      `protobuf:"varint,11,rep,packed,name=roles,proto3" json:"roles,omitempty"`                 // Ids of their custom roles. They end when the member leaves.
+	Restriction   *Restriction  `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`             // It may have come after they left.
+	How           Admission_How `protobuf:"varint,13,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"` // The latest time they joined.
+	// Ids of the custom roles that denied them something when they left. Only the denials of these count.
+	LapsedRoles   []uint32 `protobuf:"varint,14,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
+	Title         string   `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // It ends when they leave.
+	Link          uint32   `protobuf:"varint,16,opt,name=link,proto3" json:"link,omitempty"`  // Id of the last link that has counted them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -725,7 +889,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[6]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +902,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Member) GetNumber() uint32 {
@@ -825,6 +989,34 @@ func (x *Member) GetRestriction() *Restriction {
 	return nil
 }
 
+func (x *Member) GetHow() Admission_How {
+	if x != nil {
+		return x.How
+	}
+	return Admission_HOW_UNSPECIFIED
+}
+
+func (x *Member) GetLapsedRoles() []uint32 {
+	if x != nil {
+		return x.LapsedRoles
+	}
+	return nil
+}
+
+func (x *Member) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Member) GetLink() uint32 {
+	if x != nil {
+		return x.Link
+	}
+	return 0
+}
+
 // Present marks a current member. Rows of former members stay only in Member. The audience of
 // an event is read from this table, so that former members do not make it slower.
 type Present struct {
@@ -836,7 +1028,7 @@ type Present struct {
 
 func (x *Present) Reset() {
 	*x = Present{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +1040,7 @@ func (x *Present) String() string {
 func (*Present) ProtoMessage() {}
 
 func (x *Present) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[7]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +1053,7 @@ func (x *Present) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Present.ProtoReflect.Descriptor instead.
 func (*Present) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{7}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Present) GetFrom() uint64 {
@@ -881,7 +1073,7 @@ type Staff struct {
 
 func (x *Staff) Reset() {
 	*x = Staff{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +1085,7 @@ func (x *Staff) String() string {
 func (*Staff) ProtoMessage() {}
 
 func (x *Staff) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[8]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +1098,7 @@ func (x *Staff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staff.ProtoReflect.Descriptor instead.
 func (*Staff) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{8}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
 }
 
 // MemberNumber finds a member by number.
@@ -920,7 +1112,7 @@ type MemberNumber struct {
 
 func (x *MemberNumber) Reset() {
 	*x = MemberNumber{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +1124,7 @@ func (x *MemberNumber) String() string {
 func (*MemberNumber) ProtoMessage() {}
 
 func (x *MemberNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +1137,7 @@ func (x *MemberNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberNumber.ProtoReflect.Descriptor instead.
 func (*MemberNumber) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MemberNumber) GetUserId() string {
@@ -1004,13 +1196,17 @@ type Conversation struct {
 	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // Only of a thread: seq of its post.
 	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Only of a tribe.
 	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Only of a tribe: it was dissolved, and can be read and moderated until its days of grace are over.
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	LastRole          uint32                  `protobuf:"varint,31,opt,name=last_role,json=lastRole,proto3" json:"last_role,omitempty"`                          // Id of the latest custom role.
+	LastLink          uint32                  `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"`                          // Id of the latest link.
+	// Numbers of all members who have a custom role with a moderating right, and of some who had one.
+	Moderators    []uint32 `protobuf:"varint,33,rep,packed,name=moderators,proto3" json:"moderators,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Conversation) Reset() {
 	*x = Conversation{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1218,7 @@ func (x *Conversation) String() string {
 func (*Conversation) ProtoMessage() {}
 
 func (x *Conversation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1231,7 @@ func (x *Conversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversation.ProtoReflect.Descriptor instead.
 func (*Conversation) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Conversation) GetType() Conversation_Type {
@@ -1241,6 +1437,27 @@ func (x *Conversation) GetFrozen() bool {
 	return false
 }
 
+func (x *Conversation) GetLastRole() uint32 {
+	if x != nil {
+		return x.LastRole
+	}
+	return 0
+}
+
+func (x *Conversation) GetLastLink() uint32 {
+	if x != nil {
+		return x.LastLink
+	}
+	return 0
+}
+
+func (x *Conversation) GetModerators() []uint32 {
+	if x != nil {
+		return x.Moderators
+	}
+	return nil
+}
+
 // Permissions contains the lowest role that may perform each action. In a change,
 // ROLE_UNSPECIFIED leaves a permission as it is; in a new group, it means the default.
 type Permissions struct {
@@ -1251,6 +1468,7 @@ type Permissions struct {
 	// Pin messages. Default ADMIN; in a direct conversation, both people may pin.
 	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
 	// Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them.
+	// In a change, an empty list leaves them as they are.
 	Withheld      []Right_Kind `protobuf:"varint,5,rep,packed,name=withheld,proto3,enum=kith.v1.Right_Kind" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1258,7 +1476,7 @@ type Permissions struct {
 
 func (x *Permissions) Reset() {
 	*x = Permissions{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1488,7 @@ func (x *Permissions) String() string {
 func (*Permissions) ProtoMessage() {}
 
 func (x *Permissions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[11]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1501,7 @@ func (x *Permissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Permissions.ProtoReflect.Descriptor instead.
 func (*Permissions) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{11}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Permissions) GetSend() Role {
@@ -1330,7 +1548,7 @@ type Hidden struct {
 
 func (x *Hidden) Reset() {
 	*x = Hidden{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1560,7 @@ func (x *Hidden) String() string {
 func (*Hidden) ProtoMessage() {}
 
 func (x *Hidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[12]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1573,7 @@ func (x *Hidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hidden.ProtoReflect.Descriptor instead.
 func (*Hidden) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
 }
 
 // A HiddenCount contains the number of members who deleted a message for themselves. When all
@@ -1370,7 +1588,7 @@ type HiddenCount struct {
 
 func (x *HiddenCount) Reset() {
 	*x = HiddenCount{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1600,7 @@ func (x *HiddenCount) String() string {
 func (*HiddenCount) ProtoMessage() {}
 
 func (x *HiddenCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1613,7 @@ func (x *HiddenCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenCount.ProtoReflect.Descriptor instead.
 func (*HiddenCount) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{13}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HiddenCount) GetMembers() uint32 {
@@ -1427,7 +1645,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1657,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1670,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Marked) GetBits() []byte {
@@ -1474,7 +1692,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1704,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1717,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Expired) GetSeq() uint64 {
@@ -1528,7 +1746,7 @@ type HiddenLately struct {
 
 func (x *HiddenLately) Reset() {
 	*x = HiddenLately{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1758,7 @@ func (x *HiddenLately) String() string {
 func (*HiddenLately) ProtoMessage() {}
 
 func (x *HiddenLately) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1771,7 @@ func (x *HiddenLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenLately.ProtoReflect.Descriptor instead.
 func (*HiddenLately) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HiddenLately) GetStamp() uint64 {
@@ -1603,23 +1821,36 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x03BAN\x10\x10\x12\v\n" +
 	"\aSEE_LOG\x10\x11\x12\x13\n" +
 	"\x0fCHANGE_SETTINGS\x10\x12\x12\x10\n" +
-	"\fMANAGE_ROLES\x10\x13\"\x8a\x01\n" +
+	"\fMANAGE_ROLES\x10\x13\"\xa0\x01\n" +
 	"\n" +
 	"CustomRole\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
 	"\x06allows\x18\x03 \x03(\x0e2\x13.kith.v1.Right.KindR\x06allows\x12+\n" +
-	"\x06denies\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\"P\n" +
+	"\x06denies\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\x12\x14\n" +
+	"\x05given\x18\x05 \x01(\bR\x05given\"P\n" +
 	"\vRestriction\x12+\n" +
 	"\x06denies\x18\x01 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\"\x1b\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"s\n" +
+	"\fMemberRights\x12+\n" +
+	"\x06rights\x18\x01 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x126\n" +
+	"\vrestriction\x18\x02 \x01(\v2\x14.kith.v1.RestrictionR\vrestriction\"d\n" +
+	"\tAdmission\"W\n" +
+	"\x03How\x12\x13\n" +
+	"\x0fHOW_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05ADDED\x10\x01\x12\b\n" +
+	"\x04OPEN\x10\x02\x12\x0e\n" +
+	"\n" +
+	"INVITATION\x10\x03\x12\b\n" +
+	"\x04LINK\x10\x04\x12\f\n" +
+	"\bAPPROVED\x10\x05\"\x1b\n" +
 	"\rAccessChanged:\n" +
 	"\x92\xb5\x18\x06\b)\x10\x03\x18\x01\"\x19\n" +
 	"\vBecameLarge:\n" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xff\x03\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x88\x05\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1632,15 +1863,20 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\bexpelled\x18\t \x01(\bB\x04\xb0\xb5\x18\x01R\bexpelled\x12\x1f\n" +
 	"\badded_by\x18\n" +
 	" \x01(\rB\x04\xb0\xb5\x18\x01R\aaddedBy\x12\x14\n" +
-	"\x05roles\x18\v \x03(\rR\x05roles\x126\n" +
-	"\vrestriction\x18\f \x01(\v2\x14.kith.v1.RestrictionR\vrestriction:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
+	"\x05roles\x18\v \x03(\rR\x05roles\x12<\n" +
+	"\vrestriction\x18\f \x01(\v2\x14.kith.v1.RestrictionB\x04\xb0\xb5\x18\x01R\vrestriction\x12(\n" +
+	"\x03how\x18\r \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x12'\n" +
+	"\flapsed_roles\x18\x0e \x03(\rB\x04\xb0\xb5\x18\x01R\vlapsedRoles\x12\x14\n" +
+	"\x05title\x18\x0f \x01(\tR\x05title\x12\x18\n" +
+	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
 	"\aPresent\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
 	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe7\t\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xc1\n" +
+	"\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1678,7 +1914,12 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
 	"visibility\x18\x1d \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
 	"visibility\x12\x16\n" +
-	"\x06frozen\x18\x1e \x01(\bR\x06frozen\"k\n" +
+	"\x06frozen\x18\x1e \x01(\bR\x06frozen\x12\x1b\n" +
+	"\tlast_role\x18\x1f \x01(\rR\blastRole\x12\x1b\n" +
+	"\tlast_link\x18  \x01(\rR\blastLink\x12\x1e\n" +
+	"\n" +
+	"moderators\x18! \x03(\rR\n" +
+	"moderators\"k\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -1728,11 +1969,13 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x10SIDE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ASKED\x10\x01\x12\n" +
 	"\n" +
-	"\x06CLOSED\x10\x02*<\n" +
+	"\x06CLOSED\x10\x02*L\n" +
 	"\bJoinRule\x12\x19\n" +
 	"\x15JOIN_RULE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aINVITED\x10\x01\x12\b\n" +
-	"\x04OPEN\x10\x02B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04OPEN\x10\x02\x12\x0e\n" +
+	"\n" +
+	"BY_REQUEST\x10\x03B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_conversation_proto_rawDescOnce sync.Once
@@ -1746,55 +1989,61 @@ func file_actors_conversation_conversation_proto_rawDescGZIP() []byte {
 	return file_actors_conversation_conversation_proto_rawDescData
 }
 
-var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_actors_conversation_conversation_proto_goTypes = []any{
 	(Role)(0),                    // 0: kith.v1.Role
 	(Side)(0),                    // 1: kith.v1.Side
 	(JoinRule)(0),                // 2: kith.v1.JoinRule
 	(Right_Kind)(0),              // 3: kith.v1.Right.Kind
-	(Conversation_Type)(0),       // 4: kith.v1.Conversation.Type
-	(Conversation_Visibility)(0), // 5: kith.v1.Conversation.Visibility
-	(*Right)(nil),                // 6: kith.v1.Right
-	(*CustomRole)(nil),           // 7: kith.v1.CustomRole
-	(*Restriction)(nil),          // 8: kith.v1.Restriction
-	(*AccessChanged)(nil),        // 9: kith.v1.AccessChanged
-	(*BecameLarge)(nil),          // 10: kith.v1.BecameLarge
-	(*Interval)(nil),             // 11: kith.v1.Interval
-	(*Member)(nil),               // 12: kith.v1.Member
-	(*Present)(nil),              // 13: kith.v1.Present
-	(*Staff)(nil),                // 14: kith.v1.Staff
-	(*MemberNumber)(nil),         // 15: kith.v1.MemberNumber
-	(*Conversation)(nil),         // 16: kith.v1.Conversation
-	(*Permissions)(nil),          // 17: kith.v1.Permissions
-	(*Hidden)(nil),               // 18: kith.v1.Hidden
-	(*HiddenCount)(nil),          // 19: kith.v1.HiddenCount
-	(*Marked)(nil),               // 20: kith.v1.Marked
-	(*Expired)(nil),              // 21: kith.v1.Expired
-	(*HiddenLately)(nil),         // 22: kith.v1.HiddenLately
+	(Admission_How)(0),           // 4: kith.v1.Admission.How
+	(Conversation_Type)(0),       // 5: kith.v1.Conversation.Type
+	(Conversation_Visibility)(0), // 6: kith.v1.Conversation.Visibility
+	(*Right)(nil),                // 7: kith.v1.Right
+	(*CustomRole)(nil),           // 8: kith.v1.CustomRole
+	(*Restriction)(nil),          // 9: kith.v1.Restriction
+	(*MemberRights)(nil),         // 10: kith.v1.MemberRights
+	(*Admission)(nil),            // 11: kith.v1.Admission
+	(*AccessChanged)(nil),        // 12: kith.v1.AccessChanged
+	(*BecameLarge)(nil),          // 13: kith.v1.BecameLarge
+	(*Interval)(nil),             // 14: kith.v1.Interval
+	(*Member)(nil),               // 15: kith.v1.Member
+	(*Present)(nil),              // 16: kith.v1.Present
+	(*Staff)(nil),                // 17: kith.v1.Staff
+	(*MemberNumber)(nil),         // 18: kith.v1.MemberNumber
+	(*Conversation)(nil),         // 19: kith.v1.Conversation
+	(*Permissions)(nil),          // 20: kith.v1.Permissions
+	(*Hidden)(nil),               // 21: kith.v1.Hidden
+	(*HiddenCount)(nil),          // 22: kith.v1.HiddenCount
+	(*Marked)(nil),               // 23: kith.v1.Marked
+	(*Expired)(nil),              // 24: kith.v1.Expired
+	(*HiddenLately)(nil),         // 25: kith.v1.HiddenLately
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.CustomRole.allows:type_name -> kith.v1.Right.Kind
 	3,  // 1: kith.v1.CustomRole.denies:type_name -> kith.v1.Right.Kind
 	3,  // 2: kith.v1.Restriction.denies:type_name -> kith.v1.Right.Kind
-	0,  // 3: kith.v1.Member.role:type_name -> kith.v1.Role
-	11, // 4: kith.v1.Member.readable:type_name -> kith.v1.Interval
-	8,  // 5: kith.v1.Member.restriction:type_name -> kith.v1.Restriction
-	4,  // 6: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
-	17, // 7: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
-	2,  // 8: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
-	7,  // 9: kith.v1.Conversation.roles:type_name -> kith.v1.CustomRole
-	5,  // 10: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
-	0,  // 11: kith.v1.Permissions.send:type_name -> kith.v1.Role
-	0,  // 12: kith.v1.Permissions.invite:type_name -> kith.v1.Role
-	0,  // 13: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
-	0,  // 14: kith.v1.Permissions.pin:type_name -> kith.v1.Role
-	3,  // 15: kith.v1.Permissions.withheld:type_name -> kith.v1.Right.Kind
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	3,  // 3: kith.v1.MemberRights.rights:type_name -> kith.v1.Right.Kind
+	9,  // 4: kith.v1.MemberRights.restriction:type_name -> kith.v1.Restriction
+	0,  // 5: kith.v1.Member.role:type_name -> kith.v1.Role
+	14, // 6: kith.v1.Member.readable:type_name -> kith.v1.Interval
+	9,  // 7: kith.v1.Member.restriction:type_name -> kith.v1.Restriction
+	4,  // 8: kith.v1.Member.how:type_name -> kith.v1.Admission.How
+	5,  // 9: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
+	20, // 10: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
+	2,  // 11: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
+	8,  // 12: kith.v1.Conversation.roles:type_name -> kith.v1.CustomRole
+	6,  // 13: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
+	0,  // 14: kith.v1.Permissions.send:type_name -> kith.v1.Role
+	0,  // 15: kith.v1.Permissions.invite:type_name -> kith.v1.Role
+	0,  // 16: kith.v1.Permissions.change_info:type_name -> kith.v1.Role
+	0,  // 17: kith.v1.Permissions.pin:type_name -> kith.v1.Role
+	3,  // 18: kith.v1.Permissions.withheld:type_name -> kith.v1.Right.Kind
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_actors_conversation_conversation_proto_init() }
@@ -1808,8 +2057,8 @@ func file_actors_conversation_conversation_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_conversation_conversation_proto_rawDesc), len(file_actors_conversation_conversation_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   17,
+			NumEnums:      7,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -185,6 +185,7 @@ func (x *CreateGroupResponse) GetInvited() []string {
 type GetGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // The token of a link, for somebody who is not a member.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -226,8 +227,15 @@ func (x *GetGroupRequest) GetConversationId() uint64 {
 	return 0
 }
 
-// GetGroupResponse contains only the type, name, announcement and number of members if the
-// caller is not a member but may join.
+func (x *GetGroupRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+// GetGroupResponse contains only the type, name, announcement, number of members and how to get in if the
+// caller is not a member but may join, or may ask to.
 type GetGroupResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -243,9 +251,17 @@ type GetGroupResponse struct {
 	Signatures     bool                   `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Only in a channel: posts show who wrote them.
 	// Clients must subscribe to the log of a large conversation while it is open. They receive
 	// the events of a small conversation without that.
-	Large         bool `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Large         bool          `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
+	Rights        []Right_Kind  `protobuf:"varint,14,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // All that the caller may do now.
+	Roles         []*CustomRole `protobuf:"bytes,15,rep,name=roles,proto3" json:"roles,omitempty"`
+	Me            *GroupMember  `protobuf:"bytes,16,opt,name=me,proto3" json:"me,omitempty"`                                             // The caller.
+	Requests      uint32        `protobuf:"varint,17,opt,name=requests,proto3" json:"requests,omitempty"`                                // Only with APPROVE: open requests to join; 100 means 100 or more.
+	NeedsApproval bool          `protobuf:"varint,18,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // The caller is not a member, and can only use AskToJoin.
+	Requested     bool          `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`                              // They have done so, and nobody has decided yet.
+	// For so long moderators can read what a message said before it was edited or revoked; 0: they cannot. Tell members.
+	OriginalsKeptMs int64 `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetGroupResponse) Reset() {
@@ -360,6 +376,55 @@ func (x *GetGroupResponse) GetLarge() bool {
 		return x.Large
 	}
 	return false
+}
+
+func (x *GetGroupResponse) GetRights() []Right_Kind {
+	if x != nil {
+		return x.Rights
+	}
+	return nil
+}
+
+func (x *GetGroupResponse) GetRoles() []*CustomRole {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *GetGroupResponse) GetMe() *GroupMember {
+	if x != nil {
+		return x.Me
+	}
+	return nil
+}
+
+func (x *GetGroupResponse) GetRequests() uint32 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+func (x *GetGroupResponse) GetNeedsApproval() bool {
+	if x != nil {
+		return x.NeedsApproval
+	}
+	return false
+}
+
+func (x *GetGroupResponse) GetRequested() bool {
+	if x != nil {
+		return x.Requested
+	}
+	return false
+}
+
+func (x *GetGroupResponse) GetOriginalsKeptMs() int64 {
+	if x != nil {
+		return x.OriginalsKeptMs
+	}
+	return 0
 }
 
 // GroupMembersRequest lists members in the order of their user numbers. In a channel,
@@ -486,10 +551,18 @@ func (x *GroupMembersResponse) GetCursor() string {
 }
 
 type GroupMember struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Role          Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
-	JoinedAt      int64                  `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	UserId   string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Role     Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
+	JoinedAt int64                  `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
+	Title    string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`
+	// Ids of their custom roles. Only they and moderators see those that allow nothing, and the next three fields.
+	Roles         []uint32           `protobuf:"varint,5,rep,packed,name=roles,proto3" json:"roles,omitempty"`
+	LapsedRoles   []uint32           `protobuf:"varint,6,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"` // Roles that they had before they left. Only their denials count, until they are taken.
+	Restriction   *Restriction       `protobuf:"bytes,7,opt,name=restriction,proto3" json:"restriction,omitempty"`
+	How           Admission_How      `protobuf:"varint,8,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"`
+	Attributes    []*MemberAttribute `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty"` // Only from GetMembers.
+	Outranked     bool               `protobuf:"varint,10,opt,name=outranked,proto3" json:"outranked,omitempty"` // Only from GetMembers: the caller outranks them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -545,6 +618,151 @@ func (x *GroupMember) GetJoinedAt() int64 {
 	return 0
 }
 
+func (x *GroupMember) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *GroupMember) GetRoles() []uint32 {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *GroupMember) GetLapsedRoles() []uint32 {
+	if x != nil {
+		return x.LapsedRoles
+	}
+	return nil
+}
+
+func (x *GroupMember) GetRestriction() *Restriction {
+	if x != nil {
+		return x.Restriction
+	}
+	return nil
+}
+
+func (x *GroupMember) GetHow() Admission_How {
+	if x != nil {
+		return x.How
+	}
+	return Admission_HOW_UNSPECIFIED
+}
+
+func (x *GroupMember) GetAttributes() []*MemberAttribute {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *GroupMember) GetOutranked() bool {
+	if x != nil {
+		return x.Outranked
+	}
+	return false
+}
+
+type GetGroupMembersRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *GetGroupMembersRequest) Reset() {
+	*x = GetGroupMembersRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetGroupMembersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetGroupMembersRequest) ProtoMessage() {}
+
+func (x *GetGroupMembersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetGroupMembersRequest.ProtoReflect.Descriptor instead.
+func (*GetGroupMembersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetGroupMembersRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *GetGroupMembersRequest) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+type GetGroupMembersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []*GroupMember         `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetGroupMembersResponse) Reset() {
+	*x = GetGroupMembersResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetGroupMembersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetGroupMembersResponse) ProtoMessage() {}
+
+func (x *GetGroupMembersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetGroupMembersResponse.ProtoReflect.Descriptor instead.
+func (*GetGroupMembersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GetGroupMembersResponse) GetMembers() []*GroupMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 // InviteRequest names people, and the conversation `via` that the caller shares with them, if
 // that is not a direct conversation: many people let only those add them whom they know. Only an
 // admin can invite somebody whom an admin has removed.
@@ -560,7 +778,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +790,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +803,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InviteRequest) GetConversationId() uint64 {
@@ -631,7 +849,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +861,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +874,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InviteResponse) GetUserIds() []string {
@@ -695,7 +913,7 @@ type InviteAllRequest struct {
 
 func (x *InviteAllRequest) Reset() {
 	*x = InviteAllRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +925,7 @@ func (x *InviteAllRequest) String() string {
 func (*InviteAllRequest) ProtoMessage() {}
 
 func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +938,7 @@ func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllRequest.ProtoReflect.Descriptor instead.
 func (*InviteAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *InviteAllRequest) GetConversationId() uint64 {
@@ -763,7 +981,7 @@ type InviteAllResponse struct {
 
 func (x *InviteAllResponse) Reset() {
 	*x = InviteAllResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -775,7 +993,7 @@ func (x *InviteAllResponse) String() string {
 func (*InviteAllResponse) ProtoMessage() {}
 
 func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -788,7 +1006,7 @@ func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllResponse.ProtoReflect.Descriptor instead.
 func (*InviteAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *InviteAllResponse) GetUserIds() []string {
@@ -828,7 +1046,7 @@ type AddedByRequest struct {
 
 func (x *AddedByRequest) Reset() {
 	*x = AddedByRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +1058,7 @@ func (x *AddedByRequest) String() string {
 func (*AddedByRequest) ProtoMessage() {}
 
 func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +1071,7 @@ func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByRequest.ProtoReflect.Descriptor instead.
 func (*AddedByRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddedByRequest) GetUserId() string {
@@ -872,7 +1090,7 @@ type AddedByResponse struct {
 
 func (x *AddedByResponse) Reset() {
 	*x = AddedByResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +1102,7 @@ func (x *AddedByResponse) String() string {
 func (*AddedByResponse) ProtoMessage() {}
 
 func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1115,7 @@ func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByResponse.ProtoReflect.Descriptor instead.
 func (*AddedByResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddedByResponse) GetConversationIds() []uint64 {
@@ -916,7 +1134,7 @@ type VoidInvitationsRequest struct {
 
 func (x *VoidInvitationsRequest) Reset() {
 	*x = VoidInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1146,7 @@ func (x *VoidInvitationsRequest) String() string {
 func (*VoidInvitationsRequest) ProtoMessage() {}
 
 func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1159,7 @@ func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *VoidInvitationsRequest) GetAfter() uint64 {
@@ -959,7 +1177,7 @@ type VoidInvitationsResponse struct {
 
 func (x *VoidInvitationsResponse) Reset() {
 	*x = VoidInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1189,7 @@ func (x *VoidInvitationsResponse) String() string {
 func (*VoidInvitationsResponse) ProtoMessage() {}
 
 func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1202,7 @@ func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
 }
 
 type InvitationsRequest struct {
@@ -995,7 +1213,7 @@ type InvitationsRequest struct {
 
 func (x *InvitationsRequest) Reset() {
 	*x = InvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1225,7 @@ func (x *InvitationsRequest) String() string {
 func (*InvitationsRequest) ProtoMessage() {}
 
 func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1238,7 @@ func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
 }
 
 // InvitationsResponse lists the invitations in the order of their conversation ids.
@@ -1033,7 +1251,7 @@ type InvitationsResponse struct {
 
 func (x *InvitationsResponse) Reset() {
 	*x = InvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1263,7 @@ func (x *InvitationsResponse) String() string {
 func (*InvitationsResponse) ProtoMessage() {}
 
 func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1276,7 @@ func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InvitationsResponse) GetInvitations() []*Invitation {
@@ -1078,7 +1296,7 @@ type DeclineInvitationRequest struct {
 
 func (x *DeclineInvitationRequest) Reset() {
 	*x = DeclineInvitationRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1308,7 @@ func (x *DeclineInvitationRequest) String() string {
 func (*DeclineInvitationRequest) ProtoMessage() {}
 
 func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1321,7 @@ func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationRequest.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeclineInvitationRequest) GetConversationId() uint64 {
@@ -1128,7 +1346,7 @@ type DeclineInvitationResponse struct {
 
 func (x *DeclineInvitationResponse) Reset() {
 	*x = DeclineInvitationResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1140,7 +1358,7 @@ func (x *DeclineInvitationResponse) String() string {
 func (*DeclineInvitationResponse) ProtoMessage() {}
 
 func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1153,7 +1371,7 @@ func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationResponse.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
 }
 
 type MayAddRequest struct {
@@ -1166,7 +1384,7 @@ type MayAddRequest struct {
 
 func (x *MayAddRequest) Reset() {
 	*x = MayAddRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1396,7 @@ func (x *MayAddRequest) String() string {
 func (*MayAddRequest) ProtoMessage() {}
 
 func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1409,7 @@ func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddRequest.ProtoReflect.Descriptor instead.
 func (*MayAddRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MayAddRequest) GetUserId() string {
@@ -1217,7 +1435,7 @@ type MayAddResponse struct {
 
 func (x *MayAddResponse) Reset() {
 	*x = MayAddResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1447,7 @@ func (x *MayAddResponse) String() string {
 func (*MayAddResponse) ProtoMessage() {}
 
 func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1460,7 @@ func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddResponse.ProtoReflect.Descriptor instead.
 func (*MayAddResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MayAddResponse) GetYes() bool {
@@ -1262,7 +1480,7 @@ type InvitedRequest struct {
 
 func (x *InvitedRequest) Reset() {
 	*x = InvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1492,7 @@ func (x *InvitedRequest) String() string {
 func (*InvitedRequest) ProtoMessage() {}
 
 func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1505,7 @@ func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedRequest.ProtoReflect.Descriptor instead.
 func (*InvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *InvitedRequest) GetConversationId() uint64 {
@@ -1312,7 +1530,7 @@ type InvitedResponse struct {
 
 func (x *InvitedResponse) Reset() {
 	*x = InvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1542,7 @@ func (x *InvitedResponse) String() string {
 func (*InvitedResponse) ProtoMessage() {}
 
 func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1555,7 @@ func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedResponse.ProtoReflect.Descriptor instead.
 func (*InvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
 }
 
 type UninvitedRequest struct {
@@ -1350,7 +1568,7 @@ type UninvitedRequest struct {
 
 func (x *UninvitedRequest) Reset() {
 	*x = UninvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1362,7 +1580,7 @@ func (x *UninvitedRequest) String() string {
 func (*UninvitedRequest) ProtoMessage() {}
 
 func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1375,7 +1593,7 @@ func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedRequest.ProtoReflect.Descriptor instead.
 func (*UninvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UninvitedRequest) GetConversationId() uint64 {
@@ -1400,7 +1618,7 @@ type UninvitedResponse struct {
 
 func (x *UninvitedResponse) Reset() {
 	*x = UninvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1630,7 @@ func (x *UninvitedResponse) String() string {
 func (*UninvitedResponse) ProtoMessage() {}
 
 func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1643,7 @@ func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedResponse.ProtoReflect.Descriptor instead.
 func (*UninvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
 }
 
 type InvitationEndsRequest struct {
@@ -1437,7 +1655,7 @@ type InvitationEndsRequest struct {
 
 func (x *InvitationEndsRequest) Reset() {
 	*x = InvitationEndsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1667,7 @@ func (x *InvitationEndsRequest) String() string {
 func (*InvitationEndsRequest) ProtoMessage() {}
 
 func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1680,7 @@ func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InvitationEndsRequest) GetUserId() string {
@@ -1480,7 +1698,7 @@ type InvitationEndsResponse struct {
 
 func (x *InvitationEndsResponse) Reset() {
 	*x = InvitationEndsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1710,7 @@ func (x *InvitationEndsResponse) String() string {
 func (*InvitationEndsResponse) ProtoMessage() {}
 
 func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,20 +1723,21 @@ func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
 }
 
 type JoinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Link           string                 `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"` // The token of a link.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1749,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1762,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JoinRequest) GetConversationId() uint64 {
@@ -1560,6 +1779,13 @@ func (x *JoinRequest) GetRequestId() string {
 	return ""
 }
 
+func (x *JoinRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
 type JoinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1568,7 +1794,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1806,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1819,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
 }
 
 type LeaveRequest struct {
@@ -1606,7 +1832,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1844,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1857,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LeaveRequest) GetConversationId() uint64 {
@@ -1656,7 +1882,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1894,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1907,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
 // RemoveRequest removes a person. They cannot join again until an admin invites or unbans
@@ -1691,13 +1917,15 @@ type RemoveRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                         // When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never.
+	DeleteMessages bool                   `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"` // Revoke all their messages, which may take a while. The caller needs DELETE_MESSAGES.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1709,7 +1937,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1722,7 +1950,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RemoveRequest) GetConversationId() uint64 {
@@ -1746,6 +1974,20 @@ func (x *RemoveRequest) GetUserId() string {
 	return ""
 }
 
+func (x *RemoveRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *RemoveRequest) GetDeleteMessages() bool {
+	if x != nil {
+		return x.DeleteMessages
+	}
+	return false
+}
+
 type RemoveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1754,7 +1996,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +2008,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +2021,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
 }
 
 type BansRequest struct {
@@ -1793,7 +2035,7 @@ type BansRequest struct {
 
 func (x *BansRequest) Reset() {
 	*x = BansRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +2047,7 @@ func (x *BansRequest) String() string {
 func (*BansRequest) ProtoMessage() {}
 
 func (x *BansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +2060,7 @@ func (x *BansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansRequest.ProtoReflect.Descriptor instead.
 func (*BansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BansRequest) GetConversationId() uint64 {
@@ -1852,7 +2094,7 @@ type BansResponse struct {
 
 func (x *BansResponse) Reset() {
 	*x = BansResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +2106,7 @@ func (x *BansResponse) String() string {
 func (*BansResponse) ProtoMessage() {}
 
 func (x *BansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2119,7 @@ func (x *BansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansResponse.ProtoReflect.Descriptor instead.
 func (*BansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BansResponse) GetUsers() []*BannedUser {
@@ -1897,15 +2139,16 @@ func (x *BansResponse) GetCursor() string {
 type BannedUser struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // User id of the admin who removed them.
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`        // User id of the admin who removed them.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // 0: for ever.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BannedUser) Reset() {
 	*x = BannedUser{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +2160,7 @@ func (x *BannedUser) String() string {
 func (*BannedUser) ProtoMessage() {}
 
 func (x *BannedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1930,7 +2173,7 @@ func (x *BannedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BannedUser.ProtoReflect.Descriptor instead.
 func (*BannedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BannedUser) GetUserId() string {
@@ -1954,6 +2197,13 @@ func (x *BannedUser) GetAt() int64 {
 	return 0
 }
 
+func (x *BannedUser) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type UnbanRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1965,7 +2215,7 @@ type UnbanRequest struct {
 
 func (x *UnbanRequest) Reset() {
 	*x = UnbanRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2227,7 @@ func (x *UnbanRequest) String() string {
 func (*UnbanRequest) ProtoMessage() {}
 
 func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2240,7 @@ func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanRequest.ProtoReflect.Descriptor instead.
 func (*UnbanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UnbanRequest) GetConversationId() uint64 {
@@ -2022,7 +2272,7 @@ type UnbanResponse struct {
 
 func (x *UnbanResponse) Reset() {
 	*x = UnbanResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2284,7 @@ func (x *UnbanResponse) String() string {
 func (*UnbanResponse) ProtoMessage() {}
 
 func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2297,7 @@ func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanResponse.ProtoReflect.Descriptor instead.
 func (*UnbanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
 // SetRoleRequest makes a member an admin, or an admin a member. With the role OWNER, the
@@ -2064,7 +2314,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2326,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2339,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetRoleRequest) GetConversationId() uint64 {
@@ -2128,7 +2378,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2390,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,28 +2403,29 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
 // ChangeGroupRequest changes only the fields that are set. For the name and the announcement,
-// the caller needs the role in the permission `change_info`; for everything else they must be
-// an admin.
+// the caller needs CHANGE_INFO; for everything else CHANGE_SETTINGS, and each right that
+// the new permissions give or take.
 type ChangeGroupRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name           *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
-	Announcement   *string                `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
-	Permissions    *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	HistoryHidden  *bool                  `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3,oneof" json:"history_hidden,omitempty"`
-	JoinRule       JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId       string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name            *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	Announcement    *string                `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
+	Permissions     *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	HistoryHidden   *bool                  `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3,oneof" json:"history_hidden,omitempty"`
+	JoinRule        JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	WithholdNothing bool                   `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Empty `withheld` in the permissions.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ChangeGroupRequest) Reset() {
 	*x = ChangeGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2437,7 @@ func (x *ChangeGroupRequest) String() string {
 func (*ChangeGroupRequest) ProtoMessage() {}
 
 func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2450,7 @@ func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeGroupRequest) GetConversationId() uint64 {
@@ -2251,6 +2502,13 @@ func (x *ChangeGroupRequest) GetJoinRule() JoinRule {
 	return JoinRule_JOIN_RULE_UNSPECIFIED
 }
 
+func (x *ChangeGroupRequest) GetWithholdNothing() bool {
+	if x != nil {
+		return x.WithholdNothing
+	}
+	return false
+}
+
 type ChangeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2259,7 +2517,7 @@ type ChangeGroupResponse struct {
 
 func (x *ChangeGroupResponse) Reset() {
 	*x = ChangeGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2529,7 @@ func (x *ChangeGroupResponse) String() string {
 func (*ChangeGroupResponse) ProtoMessage() {}
 
 func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2542,7 @@ func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
 // DissolveRequest ends the conversation for everybody, at once and permanently. Like people
@@ -2299,7 +2557,7 @@ type DissolveRequest struct {
 
 func (x *DissolveRequest) Reset() {
 	*x = DissolveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2569,7 @@ func (x *DissolveRequest) String() string {
 func (*DissolveRequest) ProtoMessage() {}
 
 func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2582,7 @@ func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DissolveRequest) GetConversationId() uint64 {
@@ -2349,7 +2607,7 @@ type DissolveResponse struct {
 
 func (x *DissolveResponse) Reset() {
 	*x = DissolveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2619,7 @@ func (x *DissolveResponse) String() string {
 func (*DissolveResponse) ProtoMessage() {}
 
 func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2632,7 @@ func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveResponse.ProtoReflect.Descriptor instead.
 func (*DissolveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
 type VouchRequest struct {
@@ -2387,7 +2645,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2657,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2670,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *VouchRequest) GetConversationId() uint64 {
@@ -2440,7 +2698,7 @@ type VouchResponse struct {
 
 func (x *VouchResponse) Reset() {
 	*x = VouchResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2452,7 +2710,7 @@ func (x *VouchResponse) String() string {
 func (*VouchResponse) ProtoMessage() {}
 
 func (x *VouchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2465,7 +2723,7 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
 func (*VouchResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *VouchResponse) GetUserIds() []string {
@@ -2497,7 +2755,7 @@ type MayInviteRequest struct {
 
 func (x *MayInviteRequest) Reset() {
 	*x = MayInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2509,7 +2767,7 @@ func (x *MayInviteRequest) String() string {
 func (*MayInviteRequest) ProtoMessage() {}
 
 func (x *MayInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2522,7 +2780,7 @@ func (x *MayInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayInviteRequest.ProtoReflect.Descriptor instead.
 func (*MayInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 type MayInviteResponse struct {
@@ -2534,7 +2792,7 @@ type MayInviteResponse struct {
 
 func (x *MayInviteResponse) Reset() {
 	*x = MayInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2804,7 @@ func (x *MayInviteResponse) String() string {
 func (*MayInviteResponse) ProtoMessage() {}
 
 func (x *MayInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2817,7 @@ func (x *MayInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayInviteResponse.ProtoReflect.Descriptor instead.
 func (*MayInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MayInviteResponse) GetYes() bool {
@@ -2578,7 +2836,7 @@ type CountInvitationsRequest struct {
 
 func (x *CountInvitationsRequest) Reset() {
 	*x = CountInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2848,7 @@ func (x *CountInvitationsRequest) String() string {
 func (*CountInvitationsRequest) ProtoMessage() {}
 
 func (x *CountInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2861,7 @@ func (x *CountInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*CountInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CountInvitationsRequest) GetCount() uint32 {
@@ -2621,7 +2879,7 @@ type CountInvitationsResponse struct {
 
 func (x *CountInvitationsResponse) Reset() {
 	*x = CountInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2891,7 @@ func (x *CountInvitationsResponse) String() string {
 func (*CountInvitationsResponse) ProtoMessage() {}
 
 func (x *CountInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2904,7 @@ func (x *CountInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*CountInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 type ReviewJoinedRequest struct {
@@ -2658,7 +2916,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2928,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2941,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -2701,7 +2959,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +2971,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2984,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 type ReviewAddedRequest struct {
@@ -2741,7 +2999,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +3011,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +3024,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -2805,7 +3063,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +3075,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +3088,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 type UndoAddingRequest struct {
@@ -2843,7 +3101,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +3113,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +3126,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -2893,7 +3151,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3163,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3176,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 type WithdrawMinorRequest struct {
@@ -2930,7 +3188,7 @@ type WithdrawMinorRequest struct {
 
 func (x *WithdrawMinorRequest) Reset() {
 	*x = WithdrawMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3200,7 @@ func (x *WithdrawMinorRequest) String() string {
 func (*WithdrawMinorRequest) ProtoMessage() {}
 
 func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3213,7 @@ func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawMinorRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WithdrawMinorRequest) GetUserId() string {
@@ -2973,7 +3231,7 @@ type WithdrawMinorResponse struct {
 
 func (x *WithdrawMinorResponse) Reset() {
 	*x = WithdrawMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3243,7 @@ func (x *WithdrawMinorResponse) String() string {
 func (*WithdrawMinorResponse) ProtoMessage() {}
 
 func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3256,7 @@ func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawMinorResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 type DissolvePageRequest struct {
@@ -3010,7 +3268,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3280,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3293,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3053,7 +3311,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3323,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3336,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 // GroupCreated is the first event of a group.
@@ -3091,7 +3349,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3361,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3374,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3138,7 +3396,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3408,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3421,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3183,7 +3441,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3453,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3466,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3228,7 +3486,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3498,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3511,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3274,7 +3532,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3544,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3557,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3330,7 +3588,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3600,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3613,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3402,7 +3660,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3672,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3685,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -3440,7 +3698,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3710,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3723,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3486,7 +3744,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3756,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3769,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3531,7 +3789,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3801,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3814,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3570,15 +3828,16 @@ func (x *InvitationEnded) GetConversationId() uint64 {
 type Ban struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"` // Member number of the admin.
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // Member number of the admin.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When a timer deletes it; 0: never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3849,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3862,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3627,6 +3886,13 @@ func (x *Ban) GetAt() int64 {
 	return 0
 }
 
+func (x *Ban) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 // An InvitedPerson has an invitation to this conversation, and may join it.
 type InvitedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3640,7 +3906,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3918,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3931,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3708,7 +3974,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3986,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3999,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -3768,7 +4034,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +4046,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +4059,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -3821,7 +4087,7 @@ type GroupRations struct {
 
 func (x *GroupRations) Reset() {
 	*x = GroupRations{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +4099,7 @@ func (x *GroupRations) String() string {
 func (*GroupRations) ProtoMessage() {}
 
 func (x *GroupRations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +4112,7 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
 func (*GroupRations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GroupRations) GetInvitedUntil() int64 {
@@ -3867,7 +4133,7 @@ var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x95\x02\n" +
+	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\x95\x02\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
@@ -3881,9 +4147,10 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x03 \x03(\tR\arefused\x12\x18\n" +
-	"\ainvited\x18\x04 \x03(\tR\ainvited\":\n" +
+	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xca\x03\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xd5\x05\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
@@ -3900,7 +4167,14 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"signatures\x18\v \x01(\bR\n" +
 	"signatures\x12\x14\n" +
-	"\x05large\x18\f \x01(\bR\x05largeJ\x04\b\r\x10\x0e\"\x84\x01\n" +
+	"\x05large\x18\f \x01(\bR\x05large\x12+\n" +
+	"\x06rights\x18\x0e \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x12)\n" +
+	"\x05roles\x18\x0f \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12$\n" +
+	"\x02me\x18\x10 \x01(\v2\x14.kith.v1.GroupMemberR\x02me\x12\x1a\n" +
+	"\brequests\x18\x11 \x01(\rR\brequests\x12%\n" +
+	"\x0eneeds_approval\x18\x12 \x01(\bR\rneedsApproval\x12\x1c\n" +
+	"\trequested\x18\x13 \x01(\bR\trequested\x12*\n" +
+	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMsJ\x04\b\r\x10\x0e\"\x84\x01\n" +
 	"\x13GroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -3908,11 +4182,26 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06admins\x18\x04 \x01(\bR\x06admins\"^\n" +
 	"\x14GroupMembersResponse\x12.\n" +
 	"\amembers\x18\x01 \x03(\v2\x14.kith.v1.GroupMemberR\amembers\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"f\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xef\x02\n" +
 	"\vGroupMember\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x1b\n" +
-	"\tjoined_at\x18\x03 \x01(\x03R\bjoinedAt\"\x84\x01\n" +
+	"\tjoined_at\x18\x03 \x01(\x03R\bjoinedAt\x12\x14\n" +
+	"\x05title\x18\x04 \x01(\tR\x05title\x12\x14\n" +
+	"\x05roles\x18\x05 \x03(\rR\x05roles\x12!\n" +
+	"\flapsed_roles\x18\x06 \x03(\rR\vlapsedRoles\x126\n" +
+	"\vrestriction\x18\a \x01(\v2\x14.kith.v1.RestrictionR\vrestriction\x12(\n" +
+	"\x03how\x18\b \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x128\n" +
+	"\n" +
+	"attributes\x18\t \x03(\v2\x18.kith.v1.MemberAttributeR\n" +
+	"attributes\x12\x1c\n" +
+	"\toutranked\x18\n" +
+	" \x01(\bR\toutranked\"\\\n" +
+	"\x16GetGroupMembersRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\"I\n" +
+	"\x17GetGroupMembersResponse\x12.\n" +
+	"\amembers\x18\x01 \x03(\v2\x14.kith.v1.GroupMemberR\amembers\"\x84\x01\n" +
 	"\rInviteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -3966,22 +4255,25 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x11UninvitedResponse\"0\n" +
 	"\x15InvitationEndsRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x18\n" +
-	"\x16InvitationEndsResponse\"U\n" +
+	"\x16InvitationEndsResponse\"i\n" +
 	"\vJoinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\"\x0e\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
+	"\x04link\x18\x03 \x01(\tR\x04link\"\x0e\n" +
 	"\fJoinResponse\"V\n" +
 	"\fLeaveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x0f\n" +
-	"\rLeaveResponse\"p\n" +
+	"\rLeaveResponse\"\xaf\x01\n" +
 	"\rRemoveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x10\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12'\n" +
+	"\x0fdelete_messages\x18\x05 \x01(\bR\x0edeleteMessages\"\x10\n" +
 	"\x0eRemoveResponse\"d\n" +
 	"\vBansRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
@@ -3989,12 +4281,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"Q\n" +
 	"\fBansResponse\x12)\n" +
 	"\x05users\x18\x01 \x03(\v2\x13.kith.v1.BannedUserR\x05users\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"E\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"[\n" +
 	"\n" +
 	"BannedUser\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"o\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"o\n" +
 	"\fUnbanRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4007,7 +4300,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x11\n" +
-	"\x0fSetRoleResponse\"\xdf\x02\n" +
+	"\x0fSetRoleResponse\"\x8a\x03\n" +
 	"\x12ChangeGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4016,7 +4309,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fannouncement\x18\x04 \x01(\tH\x01R\fannouncement\x88\x01\x01\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12*\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bH\x02R\rhistoryHidden\x88\x01\x01\x12.\n" +
-	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRuleB\a\n" +
+	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12)\n" +
+	"\x10withhold_nothing\x18\b \x01(\bR\x0fwithholdNothingB\a\n" +
 	"\x05_nameB\x0f\n" +
 	"\r_announcementB\x11\n" +
 	"\x0f_history_hidden\"\x15\n" +
@@ -4096,11 +4390,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b8\x10\x02\x18\x01\"F\n" +
 	"\x0fInvitationEnded\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\n" +
-	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"|\n" +
+	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"\x92\x01\n" +
 	"\x03Ban\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:<\x9a\xb5\x188\b2\x1a+to keep them from coming back by themselves0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until:<\x9a\xb5\x188\b2\x1a+to keep them from coming back by themselves0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
 	"\rInvitedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x18\n" +
@@ -4117,7 +4412,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fGroupRations\x12#\n" +
 	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\x98\x14\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xca%\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4136,7 +4431,34 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12W\n" +
 	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12^\n" +
-	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
+	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12o\n" +
+	"\n" +
+	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12n\n" +
+	"\n" +
+	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12n\n" +
+	"\n" +
+	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12p\n" +
+	"\n" +
+	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12e\n" +
+	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12h\n" +
+	"\bSetTitle\x12\x1e.kith.v1.SetMemberTitleRequest\x1a\x1f.kith.v1.SetMemberTitleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12w\n" +
+	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12j\n" +
+	"\bRestrict\x12\x1e.kith.v1.RestrictMemberRequest\x1a\x1f.kith.v1.RestrictMemberResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +
+	"\fSanctionEnds\x12\x1c.kith.v1.SanctionEndsRequest\x1a\x1d.kith.v1.SanctionEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
+	"\tAskToJoin\x12\x19.kith.v1.AskToJoinRequest\x1a\x1a.kith.v1.AskToJoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12y\n" +
+	"\x0fWithdrawRequest\x12#.kith.v1.WithdrawJoinRequestRequest\x1a$.kith.v1.WithdrawJoinRequestResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12o\n" +
+	"\bRequests\x12 .kith.v1.ListJoinRequestsRequest\x1a!.kith.v1.ListJoinRequestsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12l\n" +
+	"\x06Decide\x12!.kith.v1.DecideJoinRequestRequest\x1a\".kith.v1.DecideJoinRequestResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12]\n" +
+	"\vOwnRequests\x12\x1f.kith.v1.OwnJoinRequestsRequest\x1a .kith.v1.OwnJoinRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12^\n" +
+	"\vNoteRequest\x12\x1f.kith.v1.NoteJoinRequestRequest\x1a .kith.v1.NoteJoinRequestResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
+	"\vEndRequests\x12\x1f.kith.v1.EndJoinRequestsRequest\x1a .kith.v1.EndJoinRequestsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12l\n" +
+	"\n" +
+	"CreateLink\x12 .kith.v1.CreateInviteLinkRequest\x1a!.kith.v1.CreateInviteLinkResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12j\n" +
+	"\x05Links\x12\x1f.kith.v1.ListInviteLinksRequest\x1a .kith.v1.ListInviteLinksResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12p\n" +
+	"\n" +
+	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12_\n" +
+	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12W\n" +
+	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\x05Vouch\x12\x15.kith.v1.VouchRequest\x1a\x16.kith.v1.VouchResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\tMayInvite\x12\x19.kith.v1.MayInviteRequest\x1a\x1a.kith.v1.MayInviteResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
@@ -4168,169 +4490,265 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
-	(*CreateGroupRequest)(nil),        // 0: kith.v1.CreateGroupRequest
-	(*CreateGroupResponse)(nil),       // 1: kith.v1.CreateGroupResponse
-	(*GetGroupRequest)(nil),           // 2: kith.v1.GetGroupRequest
-	(*GetGroupResponse)(nil),          // 3: kith.v1.GetGroupResponse
-	(*GroupMembersRequest)(nil),       // 4: kith.v1.GroupMembersRequest
-	(*GroupMembersResponse)(nil),      // 5: kith.v1.GroupMembersResponse
-	(*GroupMember)(nil),               // 6: kith.v1.GroupMember
-	(*InviteRequest)(nil),             // 7: kith.v1.InviteRequest
-	(*InviteResponse)(nil),            // 8: kith.v1.InviteResponse
-	(*InviteAllRequest)(nil),          // 9: kith.v1.InviteAllRequest
-	(*InviteAllResponse)(nil),         // 10: kith.v1.InviteAllResponse
-	(*AddedByRequest)(nil),            // 11: kith.v1.AddedByRequest
-	(*AddedByResponse)(nil),           // 12: kith.v1.AddedByResponse
-	(*VoidInvitationsRequest)(nil),    // 13: kith.v1.VoidInvitationsRequest
-	(*VoidInvitationsResponse)(nil),   // 14: kith.v1.VoidInvitationsResponse
-	(*InvitationsRequest)(nil),        // 15: kith.v1.InvitationsRequest
-	(*InvitationsResponse)(nil),       // 16: kith.v1.InvitationsResponse
-	(*DeclineInvitationRequest)(nil),  // 17: kith.v1.DeclineInvitationRequest
-	(*DeclineInvitationResponse)(nil), // 18: kith.v1.DeclineInvitationResponse
-	(*MayAddRequest)(nil),             // 19: kith.v1.MayAddRequest
-	(*MayAddResponse)(nil),            // 20: kith.v1.MayAddResponse
-	(*InvitedRequest)(nil),            // 21: kith.v1.InvitedRequest
-	(*InvitedResponse)(nil),           // 22: kith.v1.InvitedResponse
-	(*UninvitedRequest)(nil),          // 23: kith.v1.UninvitedRequest
-	(*UninvitedResponse)(nil),         // 24: kith.v1.UninvitedResponse
-	(*InvitationEndsRequest)(nil),     // 25: kith.v1.InvitationEndsRequest
-	(*InvitationEndsResponse)(nil),    // 26: kith.v1.InvitationEndsResponse
-	(*JoinRequest)(nil),               // 27: kith.v1.JoinRequest
-	(*JoinResponse)(nil),              // 28: kith.v1.JoinResponse
-	(*LeaveRequest)(nil),              // 29: kith.v1.LeaveRequest
-	(*LeaveResponse)(nil),             // 30: kith.v1.LeaveResponse
-	(*RemoveRequest)(nil),             // 31: kith.v1.RemoveRequest
-	(*RemoveResponse)(nil),            // 32: kith.v1.RemoveResponse
-	(*BansRequest)(nil),               // 33: kith.v1.BansRequest
-	(*BansResponse)(nil),              // 34: kith.v1.BansResponse
-	(*BannedUser)(nil),                // 35: kith.v1.BannedUser
-	(*UnbanRequest)(nil),              // 36: kith.v1.UnbanRequest
-	(*UnbanResponse)(nil),             // 37: kith.v1.UnbanResponse
-	(*SetRoleRequest)(nil),            // 38: kith.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),           // 39: kith.v1.SetRoleResponse
-	(*ChangeGroupRequest)(nil),        // 40: kith.v1.ChangeGroupRequest
-	(*ChangeGroupResponse)(nil),       // 41: kith.v1.ChangeGroupResponse
-	(*DissolveRequest)(nil),           // 42: kith.v1.DissolveRequest
-	(*DissolveResponse)(nil),          // 43: kith.v1.DissolveResponse
-	(*VouchRequest)(nil),              // 44: kith.v1.VouchRequest
-	(*VouchResponse)(nil),             // 45: kith.v1.VouchResponse
-	(*MayInviteRequest)(nil),          // 46: kith.v1.MayInviteRequest
-	(*MayInviteResponse)(nil),         // 47: kith.v1.MayInviteResponse
-	(*CountInvitationsRequest)(nil),   // 48: kith.v1.CountInvitationsRequest
-	(*CountInvitationsResponse)(nil),  // 49: kith.v1.CountInvitationsResponse
-	(*ReviewJoinedRequest)(nil),       // 50: kith.v1.ReviewJoinedRequest
-	(*ReviewJoinedResponse)(nil),      // 51: kith.v1.ReviewJoinedResponse
-	(*ReviewAddedRequest)(nil),        // 52: kith.v1.ReviewAddedRequest
-	(*ReviewAddedResponse)(nil),       // 53: kith.v1.ReviewAddedResponse
-	(*UndoAddingRequest)(nil),         // 54: kith.v1.UndoAddingRequest
-	(*UndoAddingResponse)(nil),        // 55: kith.v1.UndoAddingResponse
-	(*WithdrawMinorRequest)(nil),      // 56: kith.v1.WithdrawMinorRequest
-	(*WithdrawMinorResponse)(nil),     // 57: kith.v1.WithdrawMinorResponse
-	(*DissolvePageRequest)(nil),       // 58: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),      // 59: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),              // 60: kith.v1.GroupCreated
-	(*MemberJoined)(nil),              // 61: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                // 62: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),             // 63: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),               // 64: kith.v1.RoleChanged
-	(*GroupChanged)(nil),              // 65: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),            // 66: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),             // 67: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),        // 68: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),           // 69: kith.v1.InvitationEnded
-	(*Ban)(nil),                       // 70: kith.v1.Ban
-	(*InvitedPerson)(nil),             // 71: kith.v1.InvitedPerson
-	(*Invitation)(nil),                // 72: kith.v1.Invitation
-	(*Adder)(nil),                     // 73: kith.v1.Adder
-	(*GroupRations)(nil),              // 74: kith.v1.GroupRations
-	(*Permissions)(nil),               // 75: kith.v1.Permissions
-	(JoinRule)(0),                     // 76: kith.v1.JoinRule
-	(Role)(0),                         // 77: kith.v1.Role
-	(Conversation_Type)(0),            // 78: kith.v1.Conversation.Type
+	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
+	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
+	(*GetGroupRequest)(nil),             // 2: kith.v1.GetGroupRequest
+	(*GetGroupResponse)(nil),            // 3: kith.v1.GetGroupResponse
+	(*GroupMembersRequest)(nil),         // 4: kith.v1.GroupMembersRequest
+	(*GroupMembersResponse)(nil),        // 5: kith.v1.GroupMembersResponse
+	(*GroupMember)(nil),                 // 6: kith.v1.GroupMember
+	(*GetGroupMembersRequest)(nil),      // 7: kith.v1.GetGroupMembersRequest
+	(*GetGroupMembersResponse)(nil),     // 8: kith.v1.GetGroupMembersResponse
+	(*InviteRequest)(nil),               // 9: kith.v1.InviteRequest
+	(*InviteResponse)(nil),              // 10: kith.v1.InviteResponse
+	(*InviteAllRequest)(nil),            // 11: kith.v1.InviteAllRequest
+	(*InviteAllResponse)(nil),           // 12: kith.v1.InviteAllResponse
+	(*AddedByRequest)(nil),              // 13: kith.v1.AddedByRequest
+	(*AddedByResponse)(nil),             // 14: kith.v1.AddedByResponse
+	(*VoidInvitationsRequest)(nil),      // 15: kith.v1.VoidInvitationsRequest
+	(*VoidInvitationsResponse)(nil),     // 16: kith.v1.VoidInvitationsResponse
+	(*InvitationsRequest)(nil),          // 17: kith.v1.InvitationsRequest
+	(*InvitationsResponse)(nil),         // 18: kith.v1.InvitationsResponse
+	(*DeclineInvitationRequest)(nil),    // 19: kith.v1.DeclineInvitationRequest
+	(*DeclineInvitationResponse)(nil),   // 20: kith.v1.DeclineInvitationResponse
+	(*MayAddRequest)(nil),               // 21: kith.v1.MayAddRequest
+	(*MayAddResponse)(nil),              // 22: kith.v1.MayAddResponse
+	(*InvitedRequest)(nil),              // 23: kith.v1.InvitedRequest
+	(*InvitedResponse)(nil),             // 24: kith.v1.InvitedResponse
+	(*UninvitedRequest)(nil),            // 25: kith.v1.UninvitedRequest
+	(*UninvitedResponse)(nil),           // 26: kith.v1.UninvitedResponse
+	(*InvitationEndsRequest)(nil),       // 27: kith.v1.InvitationEndsRequest
+	(*InvitationEndsResponse)(nil),      // 28: kith.v1.InvitationEndsResponse
+	(*JoinRequest)(nil),                 // 29: kith.v1.JoinRequest
+	(*JoinResponse)(nil),                // 30: kith.v1.JoinResponse
+	(*LeaveRequest)(nil),                // 31: kith.v1.LeaveRequest
+	(*LeaveResponse)(nil),               // 32: kith.v1.LeaveResponse
+	(*RemoveRequest)(nil),               // 33: kith.v1.RemoveRequest
+	(*RemoveResponse)(nil),              // 34: kith.v1.RemoveResponse
+	(*BansRequest)(nil),                 // 35: kith.v1.BansRequest
+	(*BansResponse)(nil),                // 36: kith.v1.BansResponse
+	(*BannedUser)(nil),                  // 37: kith.v1.BannedUser
+	(*UnbanRequest)(nil),                // 38: kith.v1.UnbanRequest
+	(*UnbanResponse)(nil),               // 39: kith.v1.UnbanResponse
+	(*SetRoleRequest)(nil),              // 40: kith.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),             // 41: kith.v1.SetRoleResponse
+	(*ChangeGroupRequest)(nil),          // 42: kith.v1.ChangeGroupRequest
+	(*ChangeGroupResponse)(nil),         // 43: kith.v1.ChangeGroupResponse
+	(*DissolveRequest)(nil),             // 44: kith.v1.DissolveRequest
+	(*DissolveResponse)(nil),            // 45: kith.v1.DissolveResponse
+	(*VouchRequest)(nil),                // 46: kith.v1.VouchRequest
+	(*VouchResponse)(nil),               // 47: kith.v1.VouchResponse
+	(*MayInviteRequest)(nil),            // 48: kith.v1.MayInviteRequest
+	(*MayInviteResponse)(nil),           // 49: kith.v1.MayInviteResponse
+	(*CountInvitationsRequest)(nil),     // 50: kith.v1.CountInvitationsRequest
+	(*CountInvitationsResponse)(nil),    // 51: kith.v1.CountInvitationsResponse
+	(*ReviewJoinedRequest)(nil),         // 52: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),        // 53: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),          // 54: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),         // 55: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),           // 56: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),          // 57: kith.v1.UndoAddingResponse
+	(*WithdrawMinorRequest)(nil),        // 58: kith.v1.WithdrawMinorRequest
+	(*WithdrawMinorResponse)(nil),       // 59: kith.v1.WithdrawMinorResponse
+	(*DissolvePageRequest)(nil),         // 60: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 61: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 62: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 63: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 64: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 65: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 66: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 67: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),              // 68: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 69: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 70: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 71: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 72: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 73: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 74: kith.v1.Invitation
+	(*Adder)(nil),                       // 75: kith.v1.Adder
+	(*GroupRations)(nil),                // 76: kith.v1.GroupRations
+	(*Permissions)(nil),                 // 77: kith.v1.Permissions
+	(JoinRule)(0),                       // 78: kith.v1.JoinRule
+	(Role)(0),                           // 79: kith.v1.Role
+	(Conversation_Type)(0),              // 80: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 81: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 82: kith.v1.CustomRole
+	(*Restriction)(nil),                 // 83: kith.v1.Restriction
+	(Admission_How)(0),                  // 84: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 85: kith.v1.MemberAttribute
+	(*CreateCustomRoleRequest)(nil),     // 86: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 87: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 88: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 89: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 90: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 91: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 92: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 93: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 94: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 95: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 96: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 97: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 98: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 99: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 100: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 101: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 102: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 103: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 104: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 105: kith.v1.PurgeAdminLogRequest
+	(*CreateCustomRoleResponse)(nil),    // 106: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 107: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 108: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 109: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 110: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 111: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 112: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 113: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 114: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 115: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 116: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 117: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 118: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 119: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 120: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 121: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 122: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 123: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 124: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 125: kith.v1.PurgeAdminLogResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	75, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	76, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	75, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	76, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	77, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	78, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	6,  // 6: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	77, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	72, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
-	35, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	77, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	75, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	76, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	77, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	75, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	76, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	72, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
-	0,  // 17: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
-	2,  // 18: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
-	4,  // 19: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
-	7,  // 20: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
-	9,  // 21: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
-	27, // 22: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
-	11, // 23: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
-	13, // 24: kith.v1.Groups.Void:input_type -> kith.v1.VoidInvitationsRequest
-	15, // 25: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
-	17, // 26: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
-	29, // 27: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
-	31, // 28: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
-	33, // 29: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
-	36, // 30: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
-	38, // 31: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
-	40, // 32: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
-	42, // 33: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
-	44, // 34: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
-	19, // 35: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	46, // 36: kith.v1.Groups.MayInvite:input_type -> kith.v1.MayInviteRequest
-	48, // 37: kith.v1.Groups.CountInvitations:input_type -> kith.v1.CountInvitationsRequest
-	21, // 38: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	23, // 39: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	25, // 40: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	50, // 41: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	52, // 42: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	54, // 43: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	56, // 44: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
-	58, // 45: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,  // 46: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,  // 47: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,  // 48: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	8,  // 49: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	10, // 50: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	28, // 51: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	12, // 52: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	14, // 53: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	16, // 54: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	18, // 55: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	30, // 56: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	32, // 57: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	34, // 58: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	37, // 59: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	39, // 60: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	41, // 61: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	43, // 62: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	45, // 63: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	20, // 64: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	47, // 65: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
-	49, // 66: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
-	22, // 67: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	24, // 68: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	26, // 69: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	51, // 70: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	53, // 71: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	55, // 72: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	57, // 73: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
-	59, // 74: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	46, // [46:75] is the sub-list for method output_type
-	17, // [17:46] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	77,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	78,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	77,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	78,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	79,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	80,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	81,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	82,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	6,   // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
+	6,   // 9: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	79,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	83,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	84,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	85,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	6,   // 14: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	74,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	37,  // 16: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
+	79,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	77,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	78,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	79,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	77,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	78,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	74,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	0,   // 24: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
+	2,   // 25: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
+	4,   // 26: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
+	9,   // 27: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
+	11,  // 28: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
+	29,  // 29: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
+	13,  // 30: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
+	15,  // 31: kith.v1.Groups.Void:input_type -> kith.v1.VoidInvitationsRequest
+	17,  // 32: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
+	19,  // 33: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
+	31,  // 34: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
+	33,  // 35: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
+	35,  // 36: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
+	38,  // 37: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
+	40,  // 38: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
+	42,  // 39: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
+	44,  // 40: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
+	7,   // 41: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
+	86,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	87,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	88,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	89,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	90,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	91,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	92,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	93,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	94,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	95,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	96,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	97,  // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	98,  // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	99,  // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	100, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	101, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	102, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	103, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	104, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	105, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	46,  // 62: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
+	21,  // 63: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	48,  // 64: kith.v1.Groups.MayInvite:input_type -> kith.v1.MayInviteRequest
+	50,  // 65: kith.v1.Groups.CountInvitations:input_type -> kith.v1.CountInvitationsRequest
+	23,  // 66: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	25,  // 67: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	27,  // 68: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	52,  // 69: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	54,  // 70: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	56,  // 71: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	58,  // 72: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
+	60,  // 73: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 74: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 75: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,   // 76: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	10,  // 77: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	12,  // 78: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	30,  // 79: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	14,  // 80: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	16,  // 81: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	18,  // 82: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	20,  // 83: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	32,  // 84: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	34,  // 85: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	36,  // 86: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	39,  // 87: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	41,  // 88: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	43,  // 89: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	45,  // 90: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	8,   // 91: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	106, // 92: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	107, // 93: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	108, // 94: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	109, // 95: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	110, // 96: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	111, // 97: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	112, // 98: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	113, // 99: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	114, // 100: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	115, // 101: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	116, // 102: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	117, // 103: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	118, // 104: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	119, // 105: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	120, // 106: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	121, // 107: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	122, // 108: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	123, // 109: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	124, // 110: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	125, // 111: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	47,  // 112: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	22,  // 113: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	49,  // 114: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
+	51,  // 115: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
+	24,  // 116: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	26,  // 117: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	28,  // 118: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	53,  // 119: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	55,  // 120: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	57,  // 121: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	59,  // 122: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
+	61,  // 123: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	74,  // [74:124] is the sub-list for method output_type
+	24,  // [24:74] is the sub-list for method input_type
+	24,  // [24:24] is the sub-list for extension type_name
+	24,  // [24:24] is the sub-list for extension extendee
+	0,   // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_groups_groups_proto_init() }
@@ -4339,15 +4757,16 @@ func file_actors_feature_groups_groups_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
+	file_actors_feature_groups_moderation_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_groups_groups_proto_msgTypes[40].OneofWrappers = []any{}
+	file_actors_feature_groups_groups_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1034,6 +1034,8 @@ type DialogInfo struct {
 	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // The member is discreet here. Nobody else sees this.
 	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // Only of a page: user id of its owner. Show their name.
 	Under         uint64 `protobuf:"varint,12,opt,name=under,proto3" json:"under,omitempty"`                                       // Id of the tribe to which a group belongs; 0: none.
+	// Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts.
+	Special       *MemberRights `protobuf:"bytes,13,opt,name=special,proto3" json:"special,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1150,6 +1152,13 @@ func (x *DialogInfo) GetUnder() uint64 {
 		return x.Under
 	}
 	return 0
+}
+
+func (x *DialogInfo) GetSpecial() *MemberRights {
+	if x != nil {
+		return x.Special
+	}
+	return nil
 }
 
 // DialogState is the state of a conversation for one member.
@@ -1678,7 +1687,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05reset\x18\x05 \x01(\bR\x05reset\x12\x16\n" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
-	"\x02at\x18\b \x01(\x03R\x02at\"\x8c\x03\n" +
+	"\x02at\x18\b \x01(\x03R\x02at\"\xbd\x03\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1695,7 +1704,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\bdiscreet\x18\n" +
 	" \x01(\bR\bdiscreet\x12\x17\n" +
 	"\apage_of\x18\v \x01(\tR\x06pageOf\x12\x14\n" +
-	"\x05under\x18\f \x01(\x04R\x05under\"\xef\x01\n" +
+	"\x05under\x18\f \x01(\x04R\x05under\x12/\n" +
+	"\aspecial\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\aspecial\"\xef\x01\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
@@ -1789,6 +1799,7 @@ var file_actors_feature_receipts_receipts_proto_goTypes = []any{
 	(Conversation_Type)(0),        // 27: kith.v1.Conversation.Type
 	(Role)(0),                     // 28: kith.v1.Role
 	(*Permissions)(nil),           // 29: kith.v1.Permissions
+	(*MemberRights)(nil),          // 30: kith.v1.MemberRights
 }
 var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	19, // 0: kith.v1.StateResponse.state:type_name -> kith.v1.DialogState
@@ -1797,30 +1808,31 @@ var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	27, // 3: kith.v1.DialogInfo.type:type_name -> kith.v1.Conversation.Type
 	28, // 4: kith.v1.DialogInfo.role:type_name -> kith.v1.Role
 	29, // 5: kith.v1.DialogInfo.permissions:type_name -> kith.v1.Permissions
-	26, // 6: kith.v1.DialogState.last:type_name -> kith.v1.Event
-	0,  // 7: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
-	2,  // 8: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
-	4,  // 9: kith.v1.Receipts.Readers:input_type -> kith.v1.ReadersRequest
-	6,  // 10: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
-	8,  // 11: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
-	10, // 12: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
-	12, // 13: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
-	14, // 14: kith.v1.Receipts.Glance:input_type -> kith.v1.GlanceRequest
-	16, // 15: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
-	1,  // 16: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
-	3,  // 17: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
-	5,  // 18: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
-	7,  // 19: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
-	9,  // 20: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
-	11, // 21: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
-	13, // 22: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
-	15, // 23: kith.v1.Receipts.Glance:output_type -> kith.v1.GlanceResponse
-	17, // 24: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
-	16, // [16:25] is the sub-list for method output_type
-	7,  // [7:16] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	30, // 6: kith.v1.DialogInfo.special:type_name -> kith.v1.MemberRights
+	26, // 7: kith.v1.DialogState.last:type_name -> kith.v1.Event
+	0,  // 8: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
+	2,  // 9: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
+	4,  // 10: kith.v1.Receipts.Readers:input_type -> kith.v1.ReadersRequest
+	6,  // 11: kith.v1.Receipts.SetSharing:input_type -> kith.v1.SetSharingRequest
+	8,  // 12: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
+	10, // 13: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
+	12, // 14: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
+	14, // 15: kith.v1.Receipts.Glance:input_type -> kith.v1.GlanceRequest
+	16, // 16: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
+	1,  // 17: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
+	3,  // 18: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
+	5,  // 19: kith.v1.Receipts.Readers:output_type -> kith.v1.ReadersResponse
+	7,  // 20: kith.v1.Receipts.SetSharing:output_type -> kith.v1.SetSharingResponse
+	9,  // 21: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
+	11, // 22: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
+	13, // 23: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
+	15, // 24: kith.v1.Receipts.Glance:output_type -> kith.v1.GlanceResponse
+	17, // 25: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
+	17, // [17:26] is the sub-list for method output_type
+	8,  // [8:17] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_receipts_receipts_proto_init() }

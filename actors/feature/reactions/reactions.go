@@ -43,9 +43,9 @@ const (
 )
 
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
-	me, err := conversation.RequireMember(tx)
-	if err == nil && len(req.Emoji) > 0 { // Anybody can take their reactions back.
-		err = conversation.RequireRight(tx, me, pb.Right_REACT)
+	me, err := conversation.Require(tx, pb.Right_REACT)
+	if err != nil && len(req.Emoji) == 0 && !conversation.IsThread(tx) { // Any member can take their reactions back.
+		me, err = conversation.RequireMember(tx)
 	}
 	if err != nil {
 		return nil, err

@@ -6,6 +6,32 @@
 
 /** Request and response of each method. */
 export interface Methods {
+  /** Send sends a message. The caller needs the right SEND. In a tribe or on a page it is a post, in a thread a comment. */
+  'Messages.Send': [SendRequest, SendResponse];
+  /**
+   * Edit replaces the content of a message. Only its author may do this, within the time that
+   * the profile sets. Forwarded messages and polls cannot be edited.
+   */
+  'Messages.Edit': [EditRequest, EditResponse];
+  /**
+   * Revoke deletes a message for everybody. Its author may do this within the time that the
+   * profile sets; in a group or channel, admins may do it at any time. In a direct
+   * conversation, the profile can also allow it for the other person. Former members can still
+   * revoke their own messages within that time, also in a group that was dissolved. Posts and comments
+   * can be revoked by their author at any time.
+   */
+  'Messages.Revoke': [RevokeRequest, RevokeResponse];
+  /** Delete deletes messages for the caller only, on all their devices. */
+  'Messages.Delete': [DeleteRequest, DeleteResponse];
+  /** Forward copies messages from one conversation to another. */
+  'Messages.Forward': [ForwardRequest, ForwardResponse];
+  /**
+   * Limits says for how long messages can be edited and revoked, so that a client offers only what
+   * will work. The values only change while the server restarts: ask once for each connection.
+   */
+  'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
+  /** History returns a page of messages. */
+  'Messages.History': [HistoryRequest, HistoryResponse];
   /** Pair adds an accessory, or returns the one that has this fingerprint. */
   'Accessories.Pair': [PairAccessoryRequest, PairAccessoryResponse];
   /** Rename gives an accessory another name. */
@@ -104,32 +130,6 @@ export interface Methods {
    * and in a tribe for one with fewer than five views.
    */
   'Channels.Views': [ViewsRequest, ViewsResponse];
-  /** Send sends a message. The caller needs the right SEND. In a tribe or on a page it is a post, in a thread a comment. */
-  'Messages.Send': [SendRequest, SendResponse];
-  /**
-   * Edit replaces the content of a message. Only its author may do this, within the time that
-   * the profile sets. Forwarded messages and polls cannot be edited.
-   */
-  'Messages.Edit': [EditRequest, EditResponse];
-  /**
-   * Revoke deletes a message for everybody. Its author may do this within the time that the
-   * profile sets; in a group or channel, admins may do it at any time. In a direct
-   * conversation, the profile can also allow it for the other person. Former members can still
-   * revoke their own messages within that time, also in a group that was dissolved. Posts and comments
-   * can be revoked by their author at any time.
-   */
-  'Messages.Revoke': [RevokeRequest, RevokeResponse];
-  /** Delete deletes messages for the caller only, on all their devices. */
-  'Messages.Delete': [DeleteRequest, DeleteResponse];
-  /** Forward copies messages from one conversation to another. */
-  'Messages.Forward': [ForwardRequest, ForwardResponse];
-  /**
-   * Limits says for how long messages can be edited and revoked, so that a client offers only what
-   * will work. The values only change while the server restarts: ask once for each connection.
-   */
-  'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
-  /** History returns a page of messages. */
-  'Messages.History': [HistoryRequest, HistoryResponse];
   /** Open returns the id of the thread under a post, and creates the thread if it does not exist. */
   'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
   /** List returns a page of the comments on a post, or of the replies to one of them. */
@@ -341,7 +341,7 @@ export interface Methods {
   'Groups.Invite': [InviteRequest, InviteResponse];
   /** InviteAll invites the members of another conversation. */
   'Groups.InviteAll': [InviteAllRequest, InviteAllResponse];
-  /** Join makes the caller a member of a group or a channel that is open or has invited them. */
+  /** Join makes the caller a member of a group or a channel that is open, has invited them, or whose link they have. */
   'Groups.Join': [JoinRequest, JoinResponse];
   /**
    * AddedBy lists the groups and channels of the caller to which a person has added them without
@@ -366,16 +366,16 @@ export interface Methods {
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
-   * Remove removes a member and bans them. Only admins may do this; only the owner can remove
-   * an admin. It also ends an invitation.
+   * Remove removes a member and bans them. The caller needs BAN, and must outrank
+   * them. It also ends an invitation, or a request to join.
    */
   'Groups.Remove': [RemoveRequest, RemoveResponse];
   /**
-   * Bans lists the people whom an admin has removed. They cannot join again. Only admins may
-   * call it.
+   * Bans lists the people whom an admin has removed. They cannot join again. The caller needs
+   * BAN.
    */
   'Groups.Bans': [BansRequest, BansResponse];
-  /** Unban allows a removed person to join again. Only admins may do this. */
+  /** Unban allows a removed person to join again. The caller needs BAN. */
   'Groups.Unban': [UnbanRequest, UnbanResponse];
   /**
    * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
@@ -389,6 +389,55 @@ export interface Methods {
   'Groups.Change': [ChangeGroupRequest, ChangeGroupResponse];
   /** Dissolve ends the conversation. Only the owner may do this. */
   'Groups.Dissolve': [DissolveRequest, DissolveResponse];
+  /** GetMembers returns up to ten members with their attributes. It leaves out whoever is no member, or is hidden from the caller. */
+  'Groups.GetMembers': [GetGroupMembersRequest, GetGroupMembersResponse];
+  /**
+   * CreateRole creates a custom role. The caller needs MANAGE_ROLES and every right that the role allows or denies, as
+   * for all that is done with a role. To mute all but a few, set the permission `send` to ADMIN and give them a role that allows SEND.
+   */
+  'Groups.CreateRole': [CreateCustomRoleRequest, CreateCustomRoleResponse];
+  /** ChangeRole changes a custom role for all who have it. The caller must outrank each of them. */
+  'Groups.ChangeRole': [ChangeCustomRoleRequest, ChangeCustomRoleResponse];
+  /** DeleteRole deletes a custom role. The caller must outrank all who have it. */
+  'Groups.DeleteRole': [DeleteCustomRoleRequest, DeleteCustomRoleResponse];
+  /**
+   * AssignRoles gives custom roles to a member whom the caller outranks, and takes others from them. A role that allows
+   * something is given with the same care as in SetRole. What a role denies still holds when they leave and come back.
+   */
+  'Groups.AssignRoles': [AssignRolesRequest, AssignRolesResponse];
+  /** SetTitle gives a title to the caller or to a member whom they outrank. It needs MANAGE_ROLES, except to drop one's own. */
+  'Groups.SetTitle': [SetMemberTitleRequest, SetMemberTitleResponse];
+  /** SetAttributes changes the attributes of the caller or, with MANAGE_ROLES, of a member whom they outrank. */
+  'Groups.SetAttributes': [SetMemberAttributesRequest, SetMemberAttributesResponse];
+  /**
+   * Restrict takes rights from a current or former member whom the caller outranks, for a time or for ever. The
+   * caller needs RESTRICT, and every right that they give back. Nobody but the member and the moderators learns of it.
+   */
+  'Groups.Restrict': [RestrictMemberRequest, RestrictMemberResponse];
+  /**
+   * AskToJoin asks the moderators to let the caller in, where the join rule is BY_REQUEST or with a link that needs
+   * approval. A second call replaces the text. Whoever was declined can ask again after a day.
+   */
+  'Groups.AskToJoin': [AskToJoinRequest, AskToJoinResponse];
+  /** WithdrawRequest ends the caller's request to join. */
+  'Groups.WithdrawRequest': [WithdrawJoinRequestRequest, WithdrawJoinRequestResponse];
+  /** Requests lists the open requests to join. The caller needs APPROVE. */
+  'Groups.Requests': [ListJoinRequestsRequest, ListJoinRequestsResponse];
+  /** Decide approves or declines a request to join. The caller needs APPROVE. Remove also declines one, with a ban. */
+  'Groups.Decide': [DecideJoinRequestRequest, DecideJoinRequestResponse];
+  /** OwnRequests lists the conversations that the caller has asked to join, and that have not decided. */
+  'Groups.OwnRequests': [OwnJoinRequestsRequest, OwnJoinRequestsResponse];
+  /**
+   * CreateLink makes a link with which anybody who is not banned can join. The caller needs INVITE. The link ends when
+   * they leave or lose that right.
+   */
+  'Groups.CreateLink': [CreateInviteLinkRequest, CreateInviteLinkResponse];
+  /** Links lists the links of the caller or, with APPROVE, of everybody. */
+  'Groups.Links': [ListInviteLinksRequest, ListInviteLinksResponse];
+  /** RevokeLink ends a link of the caller or, with APPROVE, of anybody. */
+  'Groups.RevokeLink': [RevokeInviteLinkRequest, RevokeInviteLinkResponse];
+  /** AdminLog lists what has happened in the last 48 hours, as far as the caller could have seen it. They need SEE_LOG. */
+  'Groups.AdminLog': [AdminLogRequest, AdminLogResponse];
   /** Invite returns a code for the caller's guardian. An earlier code remains valid until its time. */
   'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
   /** Show returns who has made a code. */
@@ -701,6 +750,8 @@ export interface Methods {
 
 /** Queries change nothing. All other methods are commands: their requests have a request_id. */
 export type Query =
+  | 'Messages.Limits'
+  | 'Messages.History'
   | 'Accessories.List'
   | 'Accounts.Exported'
   | 'Accounts.Deletion'
@@ -712,8 +763,6 @@ export type Query =
   | 'Favourites.List'
   | 'Browsing.List'
   | 'Channels.Views'
-  | 'Messages.Limits'
-  | 'Messages.History'
   | 'Comments.List'
   | 'Comments.Activity'
   | 'Consents.List'
@@ -739,6 +788,11 @@ export type Query =
   | 'Groups.AddedBy'
   | 'Groups.Invitations'
   | 'Groups.Bans'
+  | 'Groups.GetMembers'
+  | 'Groups.Requests'
+  | 'Groups.OwnRequests'
+  | 'Groups.Links'
+  | 'Groups.AdminLog'
   | 'Guardians.Show'
   | 'Guardians.List'
   | 'Live.Now'
@@ -780,6 +834,13 @@ export type Command = Exclude<keyof Methods, Query>;
 export interface Events {
   AccessChanged: AccessChanged;
   BecameLarge: BecameLarge;
+  Hole: Hole;
+  Unreadable: Unreadable;
+  Veiled: Veiled;
+  MessageSent: MessageSent;
+  MessageEdited: MessageEdited;
+  MessageRevoked: MessageRevoked;
+  MessagesExpired: MessagesExpired;
   AccessoriesChanged: AccessoriesChanged;
   ExportAsked: ExportAsked;
   ExportStopped: ExportStopped;
@@ -792,13 +853,6 @@ export interface Events {
   SubscriberLeft: SubscriberLeft;
   AdminsChanged: AdminsChanged;
   ChannelChanged: ChannelChanged;
-  Hole: Hole;
-  Unreadable: Unreadable;
-  Veiled: Veiled;
-  MessageSent: MessageSent;
-  MessageEdited: MessageEdited;
-  MessageRevoked: MessageRevoked;
-  MessagesExpired: MessagesExpired;
   ThreadOpened: ThreadOpened;
   Commented: Commented;
   ActivityChanged: ActivityChanged;
@@ -826,6 +880,10 @@ export interface Events {
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
   FriendTagged: FriendTagged;
+  CustomRolesChanged: CustomRolesChanged;
+  OwnRightsChanged: OwnRightsChanged;
+  JoinRequestsChanged: JoinRequestsChanged;
+  JoinRequestEnded: JoinRequestEnded;
   GroupCreated: GroupCreated;
   MemberJoined: MemberJoined;
   MemberLeft: MemberLeft;
@@ -876,6 +934,8 @@ export type Signal =
   | 'ReadMoved'
   | 'DeliveredMoved'
   | 'EncountersChanged'
+  | 'OwnRightsChanged'
+  | 'JoinRequestsChanged'
   | 'LiveMoved'
   | 'CameNear'
   | 'LiveEnded'
@@ -942,7 +1002,9 @@ export type JoinRule =
   /** Only people who are invited by a member with the permission `invite`. */
   | 'INVITED'
   /** Also anybody who knows the id of the conversation. */
-  | 'OPEN';
+  | 'OPEN'
+  /** Also anybody who knows the id, asks, and is approved. */
+  | 'BY_REQUEST';
 
 export type RightKind =
   | 'KIND_UNSPECIFIED'
@@ -955,6 +1017,7 @@ export type RightKind =
   | 'SEND_FILES'
   | 'SEND_POLLS'
   | 'SEND_LINKS'
+  /** Whoever is denied it cannot vote either. */
   | 'REACT'
   /** On posts. */
   | 'COMMENT'
@@ -974,6 +1037,43 @@ export type RightKind =
   | 'SEE_LOG'
   | 'CHANGE_SETTINGS'
   | 'MANAGE_ROLES';
+
+/** A CustomRole gives rights to the members who have it, or takes them away. */
+export interface CustomRole {
+  /** From 1, never reused. */
+  id?: number;
+  name?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+  /** Somebody has had it. From then on it cannot get its first right from APPROVE to MANAGE_ROLES. */
+  given?: boolean;
+}
+
+/** A Restriction takes rights from one member. It stays if they leave and come back. */
+export interface Restriction {
+  denies?: RightKind[];
+  /** Unix milliseconds; 0: until it is lifted. */
+  until?: number;
+}
+
+/** MemberRights says what a member may do now. */
+export interface MemberRights {
+  rights?: RightKind[];
+  /** Set while a moderator has restricted them. */
+  restriction?: Restriction;
+}
+
+export type AdmissionHow =
+  /** They have founded the conversation, or it has no admins. */
+  | 'HOW_UNSPECIFIED'
+  /** By a member, without being asked. */
+  | 'ADDED'
+  /** Anybody could join. */
+  | 'OPEN'
+  | 'INVITATION'
+  | 'LINK'
+  /** They have asked to join. */
+  | 'APPROVED';
 
 /**
  * AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
@@ -1024,8 +1124,489 @@ export interface Permissions {
   change_info?: Role;
   /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
   pin?: Role;
-  /** Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them. */
+  /**
+   * Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them.
+   * In a change, an empty list leaves them as they are.
+   */
   withheld?: RightKind[];
+}
+
+/**
+ * A Hole replaces a range of events that the viewer may not see. Its position is that of the
+ * last event in the range. It is never stored.
+ */
+export interface Hole {
+  from?: number;
+  through?: number;
+}
+
+/** Unreadable replaces an event that could not be encoded or decoded. */
+export type Unreadable = Record<string, never>;
+
+/**
+ * Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
+ * Ask for the event: Posts.Get and Messages.History return it if it is for you.
+ */
+export type Veiled = Record<string, never>;
+
+export interface SendRequest {
+  conversation_id: number;
+  request_id?: string;
+  content?: Content;
+  /** The message to which this one replies. Absent: none. */
+  reply?: Reply;
+  /** Only for a post, in a tribe or on a page. Absent: all members. */
+  readers?: Readers;
+}
+
+export type ReadersKind =
+  /** MEMBERS. */
+  | 'KIND_UNSPECIFIED'
+  /** Anybody, as long as the tribe is public. The posts of minors are only for members. */
+  | 'PUBLIC'
+  /** Of the tribe; on a page, its followers. */
+  | 'MEMBERS'
+  /** Of the author. */
+  | 'FOLLOWERS'
+  /** Of the author. */
+  | 'FRIENDS'
+  | 'CHOSEN'
+  | 'ONLY_ME';
+
+/**
+ * Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
+ * belongs to them is decided at each reading: a former friend no longer reads what was for friends.
+ */
+export interface Readers {
+  kind?: ReadersKind;
+  /** For CHOSEN: up to 100 members. */
+  user_ids?: string[];
+}
+
+export interface SendResponse {
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * Reply names the message to which another one replies, and the quoted part of its text: a
+ * range in UTF-16 units. If both quote fields are 0, the whole message is meant.
+ */
+export interface Reply {
+  seq?: number;
+  quote_offset?: number;
+  quote_length?: number;
+}
+
+/**
+ * ForwardRequest copies messages into another conversation, in order, with the content that
+ * the caller sees now. Later edits do not change the copies. When the original is revoked or
+ * expires, all copies are deleted with it.
+ */
+export interface ForwardRequest {
+  /** The conversation that contains the messages. */
+  conversation_id?: number;
+  request_id?: string;
+  seqs?: number[];
+  to_conversation_id: number;
+}
+
+export interface ForwardResponse {
+  /** Seqs of the copies. */
+  seqs?: number[];
+}
+
+export interface EditRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  content?: Content;
+}
+
+export interface EditResponse {
+  /** Seq of the change; 0: the content was already the same. */
+  seq?: number;
+}
+
+export interface RevokeRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+/** Seq of the change; 0: the message was already revoked. */
+export interface RevokeResponse {
+  seq?: number;
+}
+
+export type MessageLimitsRequest = Record<string, never>;
+
+/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
+export interface MessageLimitsResponse {
+  edit_ms?: number;
+  revoke_direct_ms?: number;
+  /** Also in a channel. Admins can revoke at any time. */
+  revoke_group_ms?: number;
+  /** People can also revoke the other person's messages. */
+  revoke_direct_by_either?: boolean;
+  /** Directs.Clear is allowed. */
+  clear_direct?: boolean;
+  /** The server's time, by which it decides, in Unix milliseconds. */
+  now?: number;
+  /** Above 1: it runs so much faster than real time (kith dev --clock). */
+  clock_speed?: number;
+}
+
+export interface DeleteRequest {
+  conversation_id: number;
+  request_id?: string;
+  seqs?: number[];
+}
+
+export type DeleteResponse = Record<string, never>;
+
+/**
+ * HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
+ * after a seq, those around a seq, or those around the first message that was sent at or after
+ * a time. If none of these is set, the page contains the latest messages.
+ */
+export interface HistoryRequest {
+  conversation_id: number;
+  // At most one of the next 4.
+  before?: number;
+  after?: number;
+  around?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /**
+   * Number of messages to read, including those that the caller may not see. The default is
+   * 50; the maximum is the profile's page size.
+   */
+  limit?: number;
+}
+
+/**
+ * HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
+ * the caller may not see. `more_before` and `more_after` tell whether there are more messages
+ * in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
+ * `before`, or the seq of the last event as `after`. A page may end early so that the response
+ * does not become too large.
+ */
+export interface HistoryResponse {
+  events?: Event[];
+  more_before?: boolean;
+  more_after?: boolean;
+  /**
+   * If `at` was requested: seq of the first message at or after that time that the caller may
+   * see. 0: there is none, and the page contains the latest messages.
+   */
+  at_seq?: number;
+}
+
+/**
+ * Content is the content of a message: one of these types. A type that this server does not
+ * support is passed on unchanged.
+ */
+export interface Content {
+  // At most one of the next 14.
+  text?: Text;
+  image?: Image;
+  voice?: Voice;
+  video?: Video;
+  file?: File;
+  sticker?: Sticker;
+  link?: Link;
+  location?: Location;
+  contact?: Contact;
+  custom?: Custom;
+  album?: Album;
+  live?: LiveLocation;
+  post?: Post;
+  shared_post?: SharedPost;
+}
+
+export interface Text {
+  text?: string;
+  entities?: TextEntity[];
+}
+
+/**
+ * TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
+ * Java and Swift's NSString do.
+ */
+export interface TextEntity {
+  /** "mention", "bold", "link", …; passed on unchanged. */
+  type?: string;
+  offset?: number;
+  length?: number;
+  /** A user id, a URL or a language, depending on the type. */
+  value?: string;
+}
+
+/**
+ * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
+ * rest, and the size and the blur of a picture.
+ */
+export interface Media {
+  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
+  ref?: string;
+  mime?: string;
+  bytes?: number;
+}
+
+export interface Image {
+  media?: Media;
+  width?: number;
+  height?: number;
+  caption?: string;
+  /** A ThumbHash, to show until the picture has loaded. */
+  blur?: string;
+  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
+  once?: boolean;
+}
+
+export interface Voice {
+  media?: Media;
+  duration_ms?: number;
+  /** Up to 256 loudnesses from 0 to 255. */
+  waveform?: string;
+}
+
+export interface Video {
+  media?: Media;
+  width?: number;
+  height?: number;
+  duration_ms?: number;
+  caption?: string;
+  /** Without a caption. */
+  poster?: Image;
+}
+
+export interface AlbumItem {
+  // At most one of the next 2.
+  image?: Image;
+  video?: Video;
+}
+
+/** An Album has two to ten pictures and films. */
+export interface Album {
+  items?: AlbumItem[];
+  caption?: string;
+}
+
+/**
+ * A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
+ * be sent in a tribe or on a page, where all other types of content are posts, too.
+ */
+export interface Post {
+  text?: Text;
+  items?: AlbumItem[];
+  link?: Link;
+}
+
+/** A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them. */
+export interface SharedPost {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface File {
+  media?: Media;
+  name?: string;
+  caption?: string;
+}
+
+export interface Sticker {
+  media?: Media;
+  emoji?: string;
+  pack?: string;
+}
+
+export interface Link {
+  url?: string;
+  title?: string;
+  description?: string;
+  media?: Media;
+}
+
+export interface Location {
+  latitude?: number;
+  longitude?: number;
+  name?: string;
+  /** How far the point may be off; 0: not known. */
+  accuracy_m?: number;
+}
+
+/**
+ * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+ * whether it goes on. It cannot be forwarded, edited or scheduled.
+ */
+export interface LiveLocation {
+  seconds?: number;
+}
+
+export interface Contact {
+  name?: string;
+  phone?: string;
+  user_id?: string;
+}
+
+export interface Custom {
+  type?: string;
+  data?: string;
+}
+
+/**
+ * Forwarded names the author of a forwarded message. It does not name the original
+ * conversation, because the readers may not be members there.
+ */
+export interface Forwarded {
+  /**
+   * User id of the author; empty: the original does not show its author, or the author does not
+   * want to be named.
+   */
+  by?: string;
+  /** Time when the original was sent, in Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
+ * same.
+ */
+export interface MessageSent {
+  /** Absent if the message was revoked, or if it was edited while the reader was not a member. */
+  content?: Content;
+  /** Unix milliseconds; 0: never. */
+  edited_at?: number;
+  /** The message was deleted for everybody. */
+  revoked?: boolean;
+  /** Seq of the message to which this one replies; 0: none. */
+  reply_to?: number;
+  /** Start of the quoted part of that message's text, in UTF-16 units. */
+  quote_offset?: number;
+  /** Length of the quoted part; 0: the whole message. */
+  quote_length?: number;
+  /**
+   * The current content of that message. Absent if the reader may not see it or it has
+   * expired. In a live event, it is absent for everybody if at least one recipient may not see
+   * it: use History to get it.
+   */
+  replied?: MessageSent;
+  /** Seq of the last MessageEdited; 0: none. */
+  edited?: number;
+  /** Set if this is a forwarded copy. Copies cannot be edited. */
+  forwarded?: Forwarded;
+  /**
+   * Author of the message to which this one replies. Absent if `replied` is absent, or if that
+   * message does not show its author.
+   */
+  replied_by?: string;
+  /** The app itself has sent it, with a server key. It has no author. */
+  system?: boolean;
+  /**
+   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
+   * then gets no MessagesExpired, and should delete it by its own clock.
+   */
+  auto_delete_seconds?: number;
+}
+
+/** MessageEdited is sent when the content of a message was replaced. */
+export interface MessageEdited {
+  /** Seq of the message. */
+  seq?: number;
+  /**
+   * The current message. Absent if the reader may not see it. In a live event, it is absent
+   * for everybody if at least one recipient may not see it: use History to get it.
+   */
+  message?: MessageSent;
+}
+
+/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
+export interface MessageRevoked {
+  /** Seq of the message. */
+  seq?: number;
+}
+
+/**
+ * MessagesExpired is sent when the messages in a range of the log were deleted because their
+ * retention time has ended.
+ */
+export interface MessagesExpired {
+  from?: number;
+  through?: number;
+}
+
+export type AdminActWhat =
+  | 'WHAT_UNSPECIFIED'
+  /** how. Not in a channel, like LEFT: its subscribers stay anonymous. */
+  | 'JOINED'
+  | 'LEFT'
+  /** Without a ban. */
+  | 'REMOVED'
+  /** until */
+  | 'BANNED'
+  | 'UNBANNED'
+  /** denies, until. Without denies, the restriction was lifted. */
+  | 'RESTRICTED'
+  /** role */
+  | 'RANK_CHANGED'
+  /** name, allows, denies */
+  | 'ROLE_CREATED'
+  /** name, allows, denies: as it is now. */
+  | 'ROLE_CHANGED'
+  /** name, allows, denies */
+  | 'ROLE_DELETED'
+  /** name */
+  | 'ROLE_GIVEN'
+  /** name */
+  | 'ROLE_TAKEN'
+  /** name */
+  | 'TITLE_SET'
+  /** name, from, to */
+  | 'SETTING_CHANGED'
+  /** name, until */
+  | 'LINK_CREATED'
+  /** name */
+  | 'LINK_REVOKED'
+  | 'REQUEST_DECLINED'
+  /** seq */
+  | 'PINNED'
+  /** seq; 0: all. */
+  | 'UNPINNED'
+  /** seq, before, after */
+  | 'EDITED'
+  /** seq, before */
+  | 'DELETED'
+  /** All messages of the person. Their texts are not kept. */
+  | 'ALL_DELETED'
+  /** name: what was decided. */
+  | 'REPORT_DECIDED';
+
+/** An AdminAct is an entry of the admin log. */
+export interface AdminAct {
+  what?: AdminActWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of whoever did it. Empty: the server, the app, or somebody who was erased. */
+  by?: string;
+  /** To whom it was done. For a message: its author, if it shows one. */
+  user_id?: string;
+  name?: string;
+  from?: string;
+  to?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+  /** Unix milliseconds; 0: for ever. */
+  until?: number;
+  role?: Role;
+  how?: AdmissionHow;
+  /** Of the message. */
+  seq?: number;
+  /** Absent if the original is not kept: see originals_kept_ms in GetGroupResponse. Its files cannot be fetched. */
+  before?: Content;
+  after?: Content;
 }
 
 export interface PairAccessoryRequest {
@@ -1527,413 +2108,6 @@ export type AdminsChanged = Record<string, never>;
 /** ChannelChanged contains all settings that only channels have, after a change. */
 export interface ChannelChanged {
   signatures?: boolean;
-}
-
-/**
- * A Hole replaces a range of events that the viewer may not see. Its position is that of the
- * last event in the range. It is never stored.
- */
-export interface Hole {
-  from?: number;
-  through?: number;
-}
-
-/** Unreadable replaces an event that could not be encoded or decoded. */
-export type Unreadable = Record<string, never>;
-
-/**
- * Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
- * Ask for the event: Posts.Get and Messages.History return it if it is for you.
- */
-export type Veiled = Record<string, never>;
-
-export interface SendRequest {
-  conversation_id: number;
-  request_id?: string;
-  content?: Content;
-  /** The message to which this one replies. Absent: none. */
-  reply?: Reply;
-  /** Only for a post, in a tribe or on a page. Absent: all members. */
-  readers?: Readers;
-}
-
-export type ReadersKind =
-  /** MEMBERS. */
-  | 'KIND_UNSPECIFIED'
-  /** Anybody, as long as the tribe is public. The posts of minors are only for members. */
-  | 'PUBLIC'
-  /** Of the tribe; on a page, its followers. */
-  | 'MEMBERS'
-  /** Of the author. */
-  | 'FOLLOWERS'
-  /** Of the author. */
-  | 'FRIENDS'
-  | 'CHOSEN'
-  | 'ONLY_ME';
-
-/**
- * Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
- * belongs to them is decided at each reading: a former friend no longer reads what was for friends.
- */
-export interface Readers {
-  kind?: ReadersKind;
-  /** For CHOSEN: up to 100 members. */
-  user_ids?: string[];
-}
-
-export interface SendResponse {
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * Reply names the message to which another one replies, and the quoted part of its text: a
- * range in UTF-16 units. If both quote fields are 0, the whole message is meant.
- */
-export interface Reply {
-  seq?: number;
-  quote_offset?: number;
-  quote_length?: number;
-}
-
-/**
- * ForwardRequest copies messages into another conversation, in order, with the content that
- * the caller sees now. Later edits do not change the copies. When the original is revoked or
- * expires, all copies are deleted with it.
- */
-export interface ForwardRequest {
-  /** The conversation that contains the messages. */
-  conversation_id?: number;
-  request_id?: string;
-  seqs?: number[];
-  to_conversation_id: number;
-}
-
-export interface ForwardResponse {
-  /** Seqs of the copies. */
-  seqs?: number[];
-}
-
-export interface EditRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  content?: Content;
-}
-
-export interface EditResponse {
-  /** Seq of the change; 0: the content was already the same. */
-  seq?: number;
-}
-
-export interface RevokeRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-/** Seq of the change; 0: the message was already revoked. */
-export interface RevokeResponse {
-  seq?: number;
-}
-
-export type MessageLimitsRequest = Record<string, never>;
-
-/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
-export interface MessageLimitsResponse {
-  edit_ms?: number;
-  revoke_direct_ms?: number;
-  /** Also in a channel. Admins can revoke at any time. */
-  revoke_group_ms?: number;
-  /** People can also revoke the other person's messages. */
-  revoke_direct_by_either?: boolean;
-  /** Directs.Clear is allowed. */
-  clear_direct?: boolean;
-  /** The server's time, by which it decides, in Unix milliseconds. */
-  now?: number;
-  /** Above 1: it runs so much faster than real time (kith dev --clock). */
-  clock_speed?: number;
-}
-
-export interface DeleteRequest {
-  conversation_id: number;
-  request_id?: string;
-  seqs?: number[];
-}
-
-export type DeleteResponse = Record<string, never>;
-
-/**
- * HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
- * after a seq, those around a seq, or those around the first message that was sent at or after
- * a time. If none of these is set, the page contains the latest messages.
- */
-export interface HistoryRequest {
-  conversation_id: number;
-  // At most one of the next 4.
-  before?: number;
-  after?: number;
-  around?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /**
-   * Number of messages to read, including those that the caller may not see. The default is
-   * 50; the maximum is the profile's page size.
-   */
-  limit?: number;
-}
-
-/**
- * HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
- * the caller may not see. `more_before` and `more_after` tell whether there are more messages
- * in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
- * `before`, or the seq of the last event as `after`. A page may end early so that the response
- * does not become too large.
- */
-export interface HistoryResponse {
-  events?: Event[];
-  more_before?: boolean;
-  more_after?: boolean;
-  /**
-   * If `at` was requested: seq of the first message at or after that time that the caller may
-   * see. 0: there is none, and the page contains the latest messages.
-   */
-  at_seq?: number;
-}
-
-/**
- * Content is the content of a message: one of these types. A type that this server does not
- * support is passed on unchanged.
- */
-export interface Content {
-  // At most one of the next 14.
-  text?: Text;
-  image?: Image;
-  voice?: Voice;
-  video?: Video;
-  file?: File;
-  sticker?: Sticker;
-  link?: Link;
-  location?: Location;
-  contact?: Contact;
-  custom?: Custom;
-  album?: Album;
-  live?: LiveLocation;
-  post?: Post;
-  shared_post?: SharedPost;
-}
-
-export interface Text {
-  text?: string;
-  entities?: TextEntity[];
-}
-
-/**
- * TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
- * Java and Swift's NSString do.
- */
-export interface TextEntity {
-  /** "mention", "bold", "link", …; passed on unchanged. */
-  type?: string;
-  offset?: number;
-  length?: number;
-  /** A user id, a URL or a language, depending on the type. */
-  value?: string;
-}
-
-/**
- * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
- * rest, and the size and the blur of a picture.
- */
-export interface Media {
-  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
-  ref?: string;
-  mime?: string;
-  bytes?: number;
-}
-
-export interface Image {
-  media?: Media;
-  width?: number;
-  height?: number;
-  caption?: string;
-  /** A ThumbHash, to show until the picture has loaded. */
-  blur?: string;
-  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
-  once?: boolean;
-}
-
-export interface Voice {
-  media?: Media;
-  duration_ms?: number;
-  /** Up to 256 loudnesses from 0 to 255. */
-  waveform?: string;
-}
-
-export interface Video {
-  media?: Media;
-  width?: number;
-  height?: number;
-  duration_ms?: number;
-  caption?: string;
-  /** Without a caption. */
-  poster?: Image;
-}
-
-export interface AlbumItem {
-  // At most one of the next 2.
-  image?: Image;
-  video?: Video;
-}
-
-/** An Album has two to ten pictures and films. */
-export interface Album {
-  items?: AlbumItem[];
-  caption?: string;
-}
-
-/**
- * A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
- * be sent in a tribe or on a page, where all other types of content are posts, too.
- */
-export interface Post {
-  text?: Text;
-  items?: AlbumItem[];
-  link?: Link;
-}
-
-/** A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them. */
-export interface SharedPost {
-  conversation_id?: number;
-  seq?: number;
-}
-
-export interface File {
-  media?: Media;
-  name?: string;
-  caption?: string;
-}
-
-export interface Sticker {
-  media?: Media;
-  emoji?: string;
-  pack?: string;
-}
-
-export interface Link {
-  url?: string;
-  title?: string;
-  description?: string;
-  media?: Media;
-}
-
-export interface Location {
-  latitude?: number;
-  longitude?: number;
-  name?: string;
-  /** How far the point may be off; 0: not known. */
-  accuracy_m?: number;
-}
-
-/**
- * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
- * whether it goes on. It cannot be forwarded, edited or scheduled.
- */
-export interface LiveLocation {
-  seconds?: number;
-}
-
-export interface Contact {
-  name?: string;
-  phone?: string;
-  user_id?: string;
-}
-
-export interface Custom {
-  type?: string;
-  data?: string;
-}
-
-/**
- * Forwarded names the author of a forwarded message. It does not name the original
- * conversation, because the readers may not be members there.
- */
-export interface Forwarded {
-  /**
-   * User id of the author; empty: the original does not show its author, or the author does not
-   * want to be named.
-   */
-  by?: string;
-  /** Time when the original was sent, in Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
- * same.
- */
-export interface MessageSent {
-  /** Absent if the message was revoked, or if it was edited while the reader was not a member. */
-  content?: Content;
-  /** Unix milliseconds; 0: never. */
-  edited_at?: number;
-  /** The message was deleted for everybody. */
-  revoked?: boolean;
-  /** Seq of the message to which this one replies; 0: none. */
-  reply_to?: number;
-  /** Start of the quoted part of that message's text, in UTF-16 units. */
-  quote_offset?: number;
-  /** Length of the quoted part; 0: the whole message. */
-  quote_length?: number;
-  /**
-   * The current content of that message. Absent if the reader may not see it or it has
-   * expired. In a live event, it is absent for everybody if at least one recipient may not see
-   * it: use History to get it.
-   */
-  replied?: MessageSent;
-  /** Seq of the last MessageEdited; 0: none. */
-  edited?: number;
-  /** Set if this is a forwarded copy. Copies cannot be edited. */
-  forwarded?: Forwarded;
-  /**
-   * Author of the message to which this one replies. Absent if `replied` is absent, or if that
-   * message does not show its author.
-   */
-  replied_by?: string;
-  /** The app itself has sent it, with a server key. It has no author. */
-  system?: boolean;
-  /**
-   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
-   * then gets no MessagesExpired, and should delete it by its own clock.
-   */
-  auto_delete_seconds?: number;
-}
-
-/** MessageEdited is sent when the content of a message was replaced. */
-export interface MessageEdited {
-  /** Seq of the message. */
-  seq?: number;
-  /**
-   * The current message. Absent if the reader may not see it. In a live event, it is absent
-   * for everybody if at least one recipient may not see it: use History to get it.
-   */
-  message?: MessageSent;
-}
-
-/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
-export interface MessageRevoked {
-  /** Seq of the message. */
-  seq?: number;
-}
-
-/**
- * MessagesExpired is sent when the messages in a range of the log were deleted because their
- * retention time has ended.
- */
-export interface MessagesExpired {
-  from?: number;
-  through?: number;
 }
 
 /** A CommentItem is a comment as one reader sees it. */
@@ -2632,6 +2806,8 @@ export interface DialogInfo {
   page_of?: string;
   /** Id of the tribe to which a group belongs; 0: none. */
   under?: number;
+  /** Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts. */
+  special?: MemberRights;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -3338,6 +3514,244 @@ export interface PendingFriend {
   answers?: string[];
 }
 
+export interface CreateCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 32 characters, and not that of another role. */
+  name?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+}
+
+export interface CreateCustomRoleResponse {
+  role_id?: number;
+}
+
+/** ChangeCustomRoleRequest replaces the name and both lists. */
+export interface ChangeCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  role_id?: number;
+  name?: string;
+  allows?: RightKind[];
+  denies?: RightKind[];
+}
+
+export type ChangeCustomRoleResponse = Record<string, never>;
+
+export interface DeleteCustomRoleRequest {
+  conversation_id: number;
+  request_id?: string;
+  role_id?: number;
+}
+
+export type DeleteCustomRoleResponse = Record<string, never>;
+
+export interface AssignRolesRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** Ids of custom roles. */
+  give?: number[];
+  take?: number[];
+}
+
+export type AssignRolesResponse = Record<string, never>;
+
+export interface SetMemberTitleRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** Up to 16 characters; empty: none. */
+  title?: string;
+}
+
+export type SetMemberTitleResponse = Record<string, never>;
+
+/** RestrictMemberRequest replaces the restriction of a member. To mute somebody, deny all rights from SEND to CHANGE_INFO. */
+export interface RestrictMemberRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** Empty: the restriction is lifted. */
+  denies?: RightKind[];
+  /** Unix milliseconds. Less than 30 seconds or more than 366 days from now is for ever. */
+  until?: number;
+}
+
+export type RestrictMemberResponse = Record<string, never>;
+
+/** A MemberAttribute is something that an app stores about a member, for all who can see that member. */
+export interface MemberAttribute {
+  /** 1 to 16 bytes. */
+  key?: string;
+  /** Up to 512 bytes. */
+  value?: string;
+}
+
+export interface SetMemberAttributesRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** An empty value deletes one. Those that are not listed stay. */
+  attributes?: MemberAttribute[];
+}
+
+export type SetMemberAttributesResponse = Record<string, never>;
+
+export interface AskToJoinRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 500 characters for the moderators. In a tribe: the answer to its question. */
+  text?: string;
+  /** The token of a link that needs approval. */
+  link?: string;
+}
+
+export type AskToJoinResponse = Record<string, never>;
+
+export interface WithdrawJoinRequestRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type WithdrawJoinRequestResponse = Record<string, never>;
+
+export interface ListJoinRequestsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListJoinRequestsResponse {
+  requests?: JoinRequestItem[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface JoinRequestItem {
+  user_id?: string;
+  /** Empty if the caller has blocked them, or is a minor to whom they may not write. */
+  text?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Of the link with which they came. */
+  link_name?: string;
+}
+
+export interface DecideJoinRequestRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  approve?: boolean;
+}
+
+export type DecideJoinRequestResponse = Record<string, never>;
+
+export type OwnJoinRequestsRequest = Record<string, never>;
+
+export interface OwnJoinRequestsResponse {
+  conversation_ids?: number[];
+}
+
+export interface CreateInviteLinkRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 32 characters, which only its maker and the moderators see. */
+  name?: string;
+  /** Unix milliseconds; 0: it does not expire. */
+  until?: number;
+  /** Up to 99,999 people; 0: any number. */
+  max_uses?: number;
+  /** People can only ask to join. Such a link has no max_uses. */
+  needs_approval?: boolean;
+}
+
+export interface CreateInviteLinkResponse {
+  link?: InviteLinkItem;
+}
+
+export interface ListInviteLinksRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListInviteLinksResponse {
+  links?: InviteLinkItem[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface InviteLinkItem {
+  link_id?: number;
+  /** The secret that Get, Join and AskToJoin take as `link`. Empty if the caller may not invite people. */
+  token?: string;
+  name?: string;
+  /** User id of its maker. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  until?: number;
+  max_uses?: number;
+  uses?: number;
+  needs_approval?: boolean;
+}
+
+export interface RevokeInviteLinkRequest {
+  conversation_id: number;
+  request_id?: string;
+  link_id?: number;
+}
+
+export type RevokeInviteLinkResponse = Record<string, never>;
+
+export interface AdminLogRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+  /** Only these; empty: all. */
+  whats?: AdminActWhat[];
+  /** Only what was done by this person or to them. */
+  user_id?: string;
+}
+
+export interface AdminLogResponse {
+  /** The latest first. With a filter, a page that is not the last can be empty. */
+  acts?: AdminAct[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+/**
+ * CustomRolesChanged is sent when a custom role was created, changed or deleted. The rights of the
+ * receiver may have changed with it: ask Groups.Get.
+ */
+export type CustomRolesChanged = Record<string, never>;
+
+/**
+ * OwnRightsChanged is sent to a member whose custom roles, title or restriction have changed: ask Groups.Get. A
+ * device that misses it finds the dialog in its next sync.
+ */
+export type OwnRightsChanged = Record<string, never>;
+
+/** JoinRequestsChanged is sent to those who decide about requests to join, when one has come or gone. */
+export type JoinRequestsChanged = Record<string, never>;
+
+/**
+ * JoinRequestEnded is in the log of a user whose request to join was approved, declined or withdrawn. If it was
+ * approved, DialogJoined has come before.
+ */
+export interface JoinRequestEnded {
+  conversation_id?: number;
+}
+
 /** CreateGroupRequest must have a request_id: the id of the group is computed from it. */
 export interface CreateGroupRequest {
   request_id: string;
@@ -3361,11 +3775,13 @@ export interface CreateGroupResponse {
 
 export interface GetGroupRequest {
   conversation_id: number;
+  /** The token of a link, for somebody who is not a member. */
+  link?: string;
 }
 
 /**
- * GetGroupResponse contains only the type, name, announcement and number of members if the
- * caller is not a member but may join.
+ * GetGroupResponse contains only the type, name, announcement, number of members and how to get in if the
+ * caller is not a member but may join, or may ask to.
  */
 export interface GetGroupResponse {
   conversation_id?: number;
@@ -3388,6 +3804,19 @@ export interface GetGroupResponse {
    * the events of a small conversation without that.
    */
   large?: boolean;
+  /** All that the caller may do now. */
+  rights?: RightKind[];
+  roles?: CustomRole[];
+  /** The caller. */
+  me?: GroupMember;
+  /** Only with APPROVE: open requests to join; 100 means 100 or more. */
+  requests?: number;
+  /** The caller is not a member, and can only use AskToJoin. */
+  needs_approval?: boolean;
+  /** They have done so, and nobody has decided yet. */
+  requested?: boolean;
+  /** For so long moderators can read what a message said before it was edited or revoked; 0: they cannot. Tell members. */
+  originals_kept_ms?: number;
 }
 
 /**
@@ -3416,6 +3845,26 @@ export interface GroupMember {
   role?: Role;
   /** Unix milliseconds. */
   joined_at?: number;
+  title?: string;
+  /** Ids of their custom roles. Only they and moderators see those that allow nothing, and the next three fields. */
+  roles?: number[];
+  /** Roles that they had before they left. Only their denials count, until they are taken. */
+  lapsed_roles?: number[];
+  restriction?: Restriction;
+  how?: AdmissionHow;
+  /** Only from GetMembers. */
+  attributes?: MemberAttribute[];
+  /** Only from GetMembers: the caller outranks them. */
+  outranked?: boolean;
+}
+
+export interface GetGroupMembersRequest {
+  conversation_id: number;
+  user_ids?: string[];
+}
+
+export interface GetGroupMembersResponse {
+  members?: GroupMember[];
 }
 
 /**
@@ -3491,6 +3940,8 @@ export type DeclineInvitationResponse = Record<string, never>;
 export interface JoinRequest {
   conversation_id: number;
   request_id?: string;
+  /** The token of a link. */
+  link?: string;
 }
 
 export type JoinResponse = Record<string, never>;
@@ -3510,6 +3961,10 @@ export interface RemoveRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
+  /** When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never. */
+  until?: number;
+  /** Revoke all their messages, which may take a while. The caller needs DELETE_MESSAGES. */
+  delete_messages?: boolean;
 }
 
 export type RemoveResponse = Record<string, never>;
@@ -3534,6 +3989,8 @@ export interface BannedUser {
   by?: string;
   /** Unix milliseconds. */
   at?: number;
+  /** 0: for ever. */
+  until?: number;
 }
 
 export interface UnbanRequest {
@@ -3559,8 +4016,8 @@ export type SetRoleResponse = Record<string, never>;
 
 /**
  * ChangeGroupRequest changes only the fields that are set. For the name and the announcement,
- * the caller needs the role in the permission `change_info`; for everything else they must be
- * an admin.
+ * the caller needs CHANGE_INFO; for everything else CHANGE_SETTINGS, and each right that
+ * the new permissions give or take.
  */
 export interface ChangeGroupRequest {
   conversation_id: number;
@@ -3570,6 +4027,8 @@ export interface ChangeGroupRequest {
   permissions?: Permissions;
   history_hidden?: boolean;
   join_rule?: JoinRule;
+  /** Empty `withheld` in the permissions. */
+  withhold_nothing?: boolean;
 }
 
 export type ChangeGroupResponse = Record<string, never>;
