@@ -78,7 +78,7 @@ function Rail() {
 function Chat() {
   const at = route.value;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
-  if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation }} />;
+  if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation, link: at.link }} />;
   if (!dialog) return <section class="talk empty">{dialogs.value.size > 0 && <div class="nothing grow"><Icon name="chats" /><h2>{t.chooseChat}</h2></div>}</section>;
   if (at.at === 'chat' && at.details) return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED') return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;

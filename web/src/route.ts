@@ -4,15 +4,15 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
+  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; link?: string }
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
-  const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
+  const [at, a, b, c] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
-  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
+  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files', link: b === 'join' ? c : undefined };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };

@@ -1,30 +1,48 @@
-// Who is in a group or channel. Admins also see what its members may do, and who was removed.
+// Who is in a group, a channel or a tribe, and all that the person's rights let them decide there.
 
 import { useSignal, type Signal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';
+import { Lazy } from '../look/lazy.tsx';
 import { isAdmin } from '../messages/actions.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { t } from '../text/all.ts';
+import { lasting, number, t } from '../text/all.ts';
 import { Members } from './list.tsx';
 import { Removed } from './removed.tsx';
+import type { Right } from './rights.ts';
 import { Rules } from './rules.tsx';
+import { say } from './words.ts';
 
-const parts = ['members', 'rules', 'removed'] as const;
-
+/** Crowd gets its group from useGroup. */
 export function Crowd({ dialog: d, group }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined> }) {
-  const part = useSignal<(typeof parts)[number]>('members');
+  const chosen = useSignal('members');
+  const now = group.value;
+  const can = (right: Right) => now?.rights?.includes(right);
   const channel = d.info?.type === 'CHANNEL';
-  const open = group.value?.join_rule === 'OPEN';
-  if (!isAdmin(d)) return <><h2>{channel ? t.admins : t.membersTitle}</h2><Members dialog={d} open={open} /></>;
-  const names = { members: channel ? t.subscribersTitle : t.membersTitle, rules: t.rules, removed: t.removedTitle };
+  const parts = Object.entries({
+    members: channel ? (isAdmin(d) ? t.subscribersTitle : t.admins) : t.membersTitle,
+    requests: can('APPROVE') && (now?.requests || now?.join_rule === 'BY_REQUEST' || chosen.value === 'requests') && say.parts.requests,
+    links: (can('INVITE') || can('APPROVE')) && say.parts.links,
+    roles: can('MANAGE_ROLES') && say.parts.roles,
+    rules: can('CHANGE_SETTINGS') && (now?.type === 'TRIBE' ? say.parts.permissions : t.rules),
+    removed: can('BAN') && t.removedTitle,
+    log: can('SEE_LOG') && say.parts.log,
+  }).filter(([, name]) => name);
+  const part = parts.some(([p]) => p === chosen.value) ? chosen.value : 'members';
   return (
     <>
-      <div class="tabs parts" role="group" aria-label={t.whatToShow}>
-        {parts.map((p) => <button key={p} aria-pressed={part.value === p} onClick={() => { part.value = p; }}>{names[p]}</button>)}
-      </div>
-      {part.value === 'members' && <Members dialog={d} open={open} />}
-      {part.value === 'rules' && group.value && <Rules dialog={d} group={group} />}
-      {part.value === 'removed' && <Removed conversation={d.conversation_id!} />}
+      {parts.length === 1 ? <h2>{parts[0]![1]}</h2> : (
+        <div class="tabs parts" role="group" aria-label={t.whatToShow}>{parts.map(([p, name]) => (
+          <button key={p} aria-pressed={part === p} onClick={() => { chosen.value = p; }}>{name}{p === 'requests' && now?.requests ? <span class="badge">{number(now.requests)}</span> : null}</button>
+        ))}</div>
+      )}
+      {part === 'members' && <Members dialog={d} group={now} />}
+      {part === 'members' && now?.originals_kept_ms ? <p class="small soft below">{say.originals(lasting(now.originals_kept_ms / 1000))}</p> : null}
+      {part === 'requests' && <Lazy load={() => import('./requests.tsx')} what="JoinRequests" props={{ group: now! }} />}
+      {part === 'links' && <Lazy load={() => import('./links.tsx')} what="InviteLinks" props={{ group: now! }} />}
+      {part === 'roles' && <Lazy load={() => import('./roles.tsx')} what="CustomRoles" props={{ group: now! }} />}
+      {part === 'rules' && <Rules dialog={d} group={group} />}
+      {part === 'removed' && <Removed conversation={d.conversation_id!} />}
+      {part === 'log' && <Lazy load={() => import('./log.tsx')} what="AdminLog" props={{ conversation: d.conversation_id! }} />}
     </>
   );
 }

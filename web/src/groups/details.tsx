@@ -1,10 +1,7 @@
 // What there is to know and to decide about an open chat: on the left how it is for this
 // person and who is in it, on the right what it looks like.
 
-import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call } from '../api/link.ts';
-import type { GetGroupResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { forEver, mute } from '../dialogs/menu.ts';
 import { Icon } from '../look/icons.tsx';
@@ -19,13 +16,14 @@ import { useFollowed } from '../profiles/presence.ts';
 import { Own } from '../people/followers.tsx';
 import { Ways } from '../people/ways.tsx';
 import { toChat } from '../route.ts';
-import { isMuted, type Dialog } from '../store/dialog.ts';
+import { isMuted, moderates, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { me, person } from '../store/state.ts';
-import { hear, visit } from '../store/sync.ts';
+import { visit } from '../store/sync.ts';
 import { lasting, t } from '../text/all.ts';
 import { InCommon } from './common.tsx';
 import { editing } from './edit.tsx';
+import { useGroup } from './group.ts';
 import { Leave } from './leave.tsx';
 import { Link } from './link.tsx';
 import { Modes } from './modes.tsx';
@@ -87,7 +85,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           <Quiet dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {joinable && <Link conversation={conversation} />}
+          {(joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
           {group.value && (joinable || (isAdmin(d) && offered.value)) && <Lazy load={() => import('../nearby/put.tsx')} what="OnMap" props={{ conversation, admin: isAdmin(d), joinable }} quiet />}
           <Leave dialog={d} />
         </Rows>
@@ -118,19 +116,5 @@ function AutoDelete({ dialog: d }: { dialog: Dialog }) {
     post('Timers.SetAutoDelete', { conversation_id, seconds }).catch(() => { kept.value = now; });
   };
   const among = [...new Set([...periods, now])].map((s) => [s, s ? t.afterTime(lasting(s)) : t.neverDeleted] as const);
-  return <Choice name={t.autoDelete} hint={t.autoDeleteSays} now={now} among={among} set={d.peer || isAdmin(d) ? set : undefined} />;
-}
-
-/** useGroup is what a group or channel is, kept up to date. */
-function useGroup(conversation_id: number) {
-  const group = useSignal<GetGroupResponse | undefined>(undefined);
-  useEffect(() => {
-    const ask = () => call('Groups.Get', { conversation_id }).then((r) => { group.value = r; }, () => {});
-    void ask();
-    return hear((event) => {
-      const changed = event.conversation === conversation_id && (event.type === 'GroupChanged' || event.type === 'ChannelChanged' || event.type === 'RoleChanged' || event.type === 'AdminsChanged');
-      if (changed || event.type === 'Connected') void ask();
-    });
-  }, [conversation_id]);
-  return group;
+  return <Choice name={t.autoDelete} hint={t.autoDeleteSays} now={now} among={among} set={d.peer || moderates(d, 'CHANGE_SETTINGS') ? set : undefined} />;
 }

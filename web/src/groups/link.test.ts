@@ -5,9 +5,10 @@ vi.stubGlobal('addEventListener', () => {});
 const { linked } = await import('./link.tsx');
 
 test('a link leads to its chat, and so does the number alone', () => {
-  expect(linked('https://kith.example/#/c/1234567890123')).toBe(1234567890123);
-  expect(linked('  #/c/1234567890123/57 ')).toBe(1234567890123);
-  expect(linked('1234567890123')).toBe(1234567890123);
+  expect(linked('https://kith.example/#/c/1234567890123')).toBe('#/c/1234567890123');
+  expect(linked('  #/c/1234567890123/57 ')).toBe('#/c/1234567890123');
+  expect(linked('1234567890123')).toBe('#/c/1234567890123');
+  expect(linked('https://kith.example/#/c/1234567890123/join/1-a_B-c')).toBe('#/c/1234567890123/join/1-a_B-c');
 });
 
 test('a name is no link', () => {

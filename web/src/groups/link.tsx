@@ -1,26 +1,30 @@
-// The address of an open group or channel: whoever has it may join.
+// The addresses with which people get in: that of an open group or channel, and links with a token.
 
 import { useSignal } from '@preact/signals';
 import { toChat } from '../route.ts';
 import { t } from '../text/all.ts';
 
-const linkTo = (conversation: number) => `${location.origin}${location.pathname}${toChat(conversation)}`;
+const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
 
-/** linked is the conversation to which a text leads: a link, or its number. */
-export function linked(text: string): number | undefined {
-  const number = Number(/^(?:.*#\/c\/)?(\d{6,16})(?:\/\S*)?$/.exec(text.trim())?.[1]);
-  return Number.isSafeInteger(number) ? number : undefined;
+/** linkTo has the token after the #, so that it is in no server's log of requests. */
+export const linkTo = (conversation: number, token?: string) => `${location.origin}${location.pathname}${within(conversation, token)}`;
+
+/** linked is where a text leads: a link, or the number of a conversation. */
+export function linked(text: string): string | undefined {
+  const [, digits, token] = /^(?:.*#\/c\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
+  return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;
 }
 
 export function Link({ conversation }: { conversation: number }) {
-  const copied = useSignal(false);
   const link = linkTo(conversation);
+  return <li><span class="grow"><b>{t.inviteLink}</b><br /><span class="small soft link">{link}</span></span><Copy text={link} /></li>;
+}
+
+export function Copy({ text }: { text: string }) {
+  const copied = useSignal(false);
   const copy = async () => {
-    await navigator.clipboard.writeText(link);
+    await navigator.clipboard.writeText(text);
     copied.value = true;
   };
-  return (
-    <li><span class="grow"><b>{t.inviteLink}</b><br /><span class="small soft link">{link}</span></span>
-      {navigator.clipboard && <button type="button" class="button little" aria-live="polite" onClick={() => void copy()}>{copied.value ? t.copied : t.copy}</button>}</li>
-  );
+  return navigator.clipboard ? <button type="button" class="button little" aria-live="polite" onClick={() => void copy()}>{copied.value ? t.copied : t.copy}</button> : null;
 }

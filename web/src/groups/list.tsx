@@ -2,31 +2,33 @@
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/link.ts';
-import type { Event, GroupMember, Role } from '../api/types.gen.ts';
+import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
 import { oneStop } from '../look/arrows.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
-import { openMenu } from '../look/menu.tsx';
+import { openMenu, type Item } from '../look/menu.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
 import { Wait } from '../look/wait.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { follow, whetherThere } from '../profiles/presence.ts';
-import { rank, type Dialog } from '../store/dialog.ts';
+import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { inviteTo } from './invite.tsx';
-import { after, joined, ranked, rankOf } from './members.ts';
+import { after, joined, ranked } from './members.ts';
 import { usePages } from './paged.ts';
+import { outranks, rolesOf, type Right } from './rights.ts';
+import { say } from './words.ts';
 
 const page = 50;
 
 /** In a group of more, nobody is told who is there. */
 const acquainted = 500;
 
-export function Members({ dialog: d, open }: { dialog: Dialog; open: boolean }) {
+export function Members({ dialog: d, group }: { dialog: Dialog; group: GetGroupResponse | undefined }) {
   const conversation_id = d.conversation_id!;
   const channel = d.info?.type === 'CHANNEL';
   const { items, end, whole } = usePages<GroupMember>(async (cursor) => {
@@ -39,13 +41,16 @@ export function Members({ dialog: d, open }: { dialog: Dialog; open: boolean }) 
   }, joined);
   const happens = (event: Event) => { if (items.value) items.value = after(items.value, event); };
   useEffect(() => hear((event) => { if (event.type !== 'Connected' && event.conversation === conversation_id) happens(event); }), [conversation_id]);
+  const renew = (id: string) => void call('Groups.GetMembers', { conversation_id, user_ids: [id] }).then(({ members = [] }) => {
+    items.value = items.value?.flatMap((m) => (m.user_id === id ? members : m));
+  }, () => {});
   const people = ranked(items.value ?? []);
   return (
     <>
       <ul class="card rows people" {...oneStop}>
-        {may(d, 'invite') && <li><button class="wide" data-item tabIndex={-1} onClick={() => openSheet(inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), open))}><i class="face add"><Icon name="plus" /></i>{t.invitePeople}</button></li>}
+        {may(d, 'invite') && <li><button class="wide" data-item tabIndex={-1} onClick={() => openSheet(inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'))}><i class="face add"><Icon name="plus" /></i>{t.invitePeople}</button></li>}
         {!items.value && <Wait />}
-        {people.map((m) => <One key={m.user_id} dialog={d} member={m} happens={happens} />)}
+        {people.map((m) => <One key={m.user_id} group={group} member={m.user_id === me.value ? group?.me ?? m : m} happens={happens} renew={() => renew(m.user_id!)} />)}
       </ul>
       {isAdmin(d) && channel && whole && people.length < (d.info?.members ?? 0) && <p class="small soft below">{t.notAllListed}</p>}
       <div ref={end} />
@@ -53,47 +58,51 @@ export function Members({ dialog: d, open }: { dialog: Dialog; open: boolean }) 
   );
 }
 
-interface Shown { dialog: Dialog; member: GroupMember; happens: (event: Event) => void }
+interface Shown { group: GetGroupResponse | undefined; member: GroupMember; happens: (event: Event) => void; renew: () => void }
 
-function One({ dialog: d, member: m, happens }: Shown) {
+function One(shown: Shown) {
+  const { group, member: m } = shown;
   const id = m.user_id!;
   const p = person(id);
-  const mine = rank[d.info?.role ?? 'MEMBER'];
-  const above = id !== me.value && mine >= rank.ADMIN && mine > rankOf(m);
-  const menu = (e: globalThis.Event) => memberMenu(e, d, m, happens);
+  const items = itemsFor(shown);
+  const menu = (e: globalThis.Event) => openMenu(e, t.whatToDoWith(nameOf(p)), items);
+  const title = m.title || (m.role === 'OWNER' ? t.owner : m.role === 'ADMIN' && t.admin);
+  const roles = rolesOf(group, m);
   return (
-    <li onContextMenu={above ? menu : undefined}>
+    <li onContextMenu={items.length ? menu : undefined}>
       <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
         <PersonFace id={id} size={36} presence />
         <span class="grow cut"><b dir="auto">{nameOf(p)}</b><br /><span class="small soft">{id === me.value ? t.online : whetherThere(p.presence)}</span></span>
-        {rankOf(m) > rank.MEMBER && <span class="small soft">{m.role === 'OWNER' ? t.owner : t.admin}</span>}
+        <span class="labels">
+          {m.restriction && <span class="chip warn">{say.restricted}</span>}
+          {roles[0] && <span class="chip" dir="auto" title={roles.map((r) => r.name).join(', ')}>{roles[0].name}{roles.length > 1 && ` +${roles.length - 1}`}</span>}
+          {title && <span class="small soft" dir="auto">{title}</span>}
+        </span>
       </button>
-      {above && <button class="icon" tabIndex={-1} aria-label={t.whatToDoWith(nameOf(p))} aria-haspopup="menu" onClick={menu}><Icon name="more" /></button>}
+      {items.length > 0 && <button class="icon" tabIndex={-1} aria-label={t.whatToDoWith(nameOf(p))} aria-haspopup="menu" onClick={menu}><Icon name="more" /></button>}
     </li>
   );
 }
 
-/** memberMenu has what the person may do with somebody below them. Roles are the owner's to give. */
-function memberMenu(event: globalThis.Event, d: Dialog, m: GroupMember, happens: (event: Event) => void) {
-  const conversation_id = d.conversation_id!;
+/** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
+function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
+  if (!group || !outranks(group, m)) return [];
+  const conversation_id = group.conversation_id!;
   const user_id = m.user_id!;
   const name = nameOf(person(user_id));
-  const owner = d.info?.role === 'OWNER';
+  const owner = group.role === 'OWNER';
+  const can = (right: Right) => Boolean(group.rights?.includes(right));
+  const sheet = (which: 'askRoles' | 'askRestrict' | 'askBan') => async () => (await import('./member.tsx'))[which](conversation_id, user_id, renew);
   const appoint = (role: Role) => {
     happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
-    post('Groups.SetRole', { conversation_id, user_id, role }).catch(() => happens({ type: 'RoleChanged', body: { user_id, role: m.role } } as Event));
+    post('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
   };
-  openMenu(event, t.whatToDoWith(name), [
+  const all: (Item | false)[] = [
     owner && (m.role === 'ADMIN' ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') } : { icon: 'key', name: t.makeAdmin, act: () => appoint('ADMIN') }),
     owner && { icon: 'flag', name: t.makeOwner, act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')) },
-    { icon: 'out', name: t.remove, bad: true, act: () => askRemove(conversation_id, user_id, happens) },
-  ]);
-}
-
-/** askRemove also works for somebody who has left, and keeps them out. A list of members shows at once what happens. */
-export function askRemove(conversation_id: number, user_id: string, happens?: (event: Event) => void) {
-  confirm(t.removeAsk(nameOf(person(user_id))), t.removeSays, t.remove, () => {
-    happens?.({ type: 'MemberRemoved', body: { user_id } } as Event);
-    post('Groups.Remove', { conversation_id, user_id }).catch(() => happens?.({ type: 'MemberJoined', body: { user_id } } as Event));
-  });
+    can('MANAGE_ROLES') && { icon: 'star', name: say.rolesAndTitle, act: sheet('askRoles') },
+    can('RESTRICT') && { icon: 'quiet', name: say.restrict, act: sheet('askRestrict') },
+    can('BAN') && { icon: 'out', name: t.remove, bad: true, act: sheet('askBan') },
+  ];
+  return all.filter((item) => item !== false);
 }

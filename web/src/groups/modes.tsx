@@ -2,8 +2,7 @@
 
 import type { DialogInfo } from '../api/types.gen.ts';
 import { Switch } from '../look/rows.tsx';
-import { isAdmin } from '../messages/actions.tsx';
-import { hasPosts, type Dialog } from '../store/dialog.ts';
+import { hasPosts, moderates, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
@@ -29,7 +28,7 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   return (
     <>
       {info && !hasPosts(d) && <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />}
-      {info && (d.peer || isAdmin(d)) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
+      {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
       {d.side !== 'ASKED' && <Switch name={t.hide} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />}
     </>
   );

@@ -28,7 +28,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
   const link = linked(sought.value);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
   const leave = (act: () => void) => () => { closeSheet(); act(); };
-  const follow = leave(() => go(toChat(link!)));
+  const follow = leave(() => go(link!));
   const write = leave(() => void openDirect(only!, inCommon(only!)[0]?.conversation_id));
   return (
     <Sheet title={t.newChatTitle}>

@@ -14,21 +14,27 @@ import type { Dialog } from '../store/dialog.ts';
 import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { nameOf, person } from '../store/state.ts';
-import { soon } from '../store/sync.ts';
+import { hear, soon } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { invitations } from './invitations.ts';
 import { Portrait } from './portrait.tsx';
 import { parted } from './there.ts';
+import { say } from './words.ts';
 
-export function Outside({ conversation: conversation_id }: { conversation: number }) {
+export function Outside({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   const refused = useSignal('');
+  const ask = () => void call('Groups.Get', { conversation_id, link }).then((r) => { group.value = r; }, (no: Refused) => {
+    group.value = undefined;
+    refused.value = no.passing ? '' : no.code;
+  });
+  useEffect(() => hear((event) => { if (event.type === 'JoinRequestEnded') ask(); }), [conversation_id, link]);
   useEffect(() => {
     group.value = undefined;
     refused.value = '';
-    if (open.value) call('Groups.Get', { conversation_id }).then((r) => { group.value = r; }, (no: Refused) => { refused.value = no.passing ? '' : no.code; });
-  }, [conversation_id, open.value, parted.value]);
-  const join = () => void post('Groups.Join', { conversation_id }).then(soon, () => {});
+    if (open.value) ask();
+  }, [conversation_id, link, open.value, parted.value]);
+  const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
   const was = parted.value.get(conversation_id);
   useEffect(() => { if (was?.unsaid) go('#/'); }, [was]); // A request that was declined or blocked, or a page.
   const joinable = group.value && !group.value.role;
@@ -44,21 +50,37 @@ export function Outside({ conversation: conversation_id }: { conversation: numbe
         <div class="card outside"><Portrait dialog={asDialog(group.value!)} says={group.value!.announcement}>
           {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
           {invited && <p class="small"><button class="mention" dir="auto" onClick={() => void openPerson(invited.by!)}>{t.invitedBy(nameOf(person(invited.by!)))}</button></p>}
-          <p class="both">
+          {group.value!.needs_approval ? <Ask group={group.value!} link={link} done={ask} /> : <p class="both">
             {invited && <button class="button" onClick={decline}>{t.decline}</button>}
             <button class="button main" disabled={!open.value} onClick={join}>{group.value!.type === 'CHANNEL' ? t.subscribe : t.join}</button>
-          </p>
+          </p>}
           <a class="button plain" href="#/">{t.backToChats}</a>
         </Portrait></div>
       ) : (was || refused.value === 'denied' || refused.value === 'not_found') && (
         <div class="nothing grow pad"><Icon name="chats" />
-          <h1 dir="auto">{was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : t.notHere}</h1>
-          <p class="small soft">{removed ? t.onlyByAdmin : !was && t.notHereSays}</p>
+          <h1 dir="auto">{was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? say.deadLink : t.notHere}</h1>
+          <p class="small soft">{removed ? t.onlyByAdmin : !was && (link ? say.deadLinkSays : t.notHereSays)}</p>
           <a class="button" href="#/">{t.backToChats}</a>
         </div>
       )}
       {saidIn(conversation_id).filter((s) => s.refused).map((s) => <Left key={s.id} sending={s} />)}
     </section>
+  );
+}
+
+/** Ask is the way in where a moderator decides. */
+function Ask({ group: { conversation_id, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
+  const text = useSignal('');
+  const send = (e: Event) => {
+    e.preventDefault();
+    (requested ? post('Groups.WithdrawRequest', { conversation_id }) : post('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })).then(done, done);
+  };
+  return (
+    <form class="asks" onSubmit={send}>
+      {requested ? <p class="small soft" role="status">{say.requested}</p>
+        : <label class="field tall"><textarea rows={3} maxLength={500} placeholder={say.fewWords} aria-label={say.fewWords} dir="auto" value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>}
+      <p class="both"><button class={`button${requested ? '' : ' main'}`} disabled={!open.value}>{requested ? say.withdraw : say.askToJoin}</button></p>
+    </form>
   );
 }
 

@@ -6,8 +6,9 @@ import { PersonFace } from '../look/face.tsx';
 import { Wait } from '../look/wait.tsx';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief, t } from '../text/all.ts';
+import { ahead, brief, t } from '../text/all.ts';
 import { usePages } from './paged.ts';
+import { say } from './words.ts';
 
 export function Removed({ conversation: conversation_id }: { conversation: number }) {
   const { items, end } = usePages<BannedUser>(async (cursor) => {
@@ -26,7 +27,7 @@ export function Removed({ conversation: conversation_id }: { conversation: numbe
         <ul class="card rows people">{!items.value && <Wait />}{items.value?.map((u) => (
           <li key={u.user_id}>
             <PersonFace id={u.user_id!} size={36} />
-            <span class="grow cut"><b dir="auto">{nameOf(person(u.user_id!))}</b><br /><span class="small soft">{t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}</span></span>
+            <span class="grow cut"><b dir="auto">{nameOf(person(u.user_id!))}</b><br /><span class="small soft">{t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}{u.until && ` · ${say.until(ahead(u.until))}`}</span></span>
             <button class="button little" onClick={() => allow(u)}>{t.allowBack}</button>
           </li>
         ))}</ul>

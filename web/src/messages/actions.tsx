@@ -1,6 +1,6 @@
 // What can be done with a message.
 
-import { rank, type Dialog } from '../store/dialog.ts';
+import { moderates, rank, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
@@ -26,9 +26,10 @@ const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
 type Act = 'send' | 'invite' | 'change_info' | 'pin';
 
-/** may says whether the person's role is enough for something in a conversation. */
+/** may says whether the person may do something in a conversation. */
 export function may(d: Dialog, act: Act): boolean {
   if (d.peer) return d.side !== 'CLOSED';
+  if (d.info?.special) return Boolean(d.info.special.rights?.includes(act.toUpperCase() as Uppercase<Act>));
   const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
 }
@@ -53,8 +54,8 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },
     hasReactions(conversation, seq) && { icon: 'smile', name: t.who.reactions, act: () => void openWho('reactions', d, message) },
     { icon: 'check', name: t.select, act: () => choose(conversation, message) },
-    !mine && message.by && d.info?.type === 'GROUP' && isAdmin(d) && {
-      icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/list.tsx')).askRemove(conversation, message.by!),
+    !mine && message.by && d.info?.type === 'GROUP' && moderates(d, 'BAN') && {
+      icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
     },
     { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
     revocable(d, message) && {
@@ -80,7 +81,7 @@ const tellsReaders = (d: Dialog, { by, at }: Message) =>
 /** closable says whether the person can end a poll: their own, or as an admin any. */
 function closable(d: Dialog, message: Message): boolean {
   const poll = isPoll(message.body) && pollNow(d.conversation_id!, message.seq);
-  return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && isAdmin(d))));
+  return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && moderates(d, 'DELETE_MESSAGES'))));
 }
 
 /** focusLog keeps the keyboard in the chat when what had the focus disappears. */

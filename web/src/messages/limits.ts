@@ -2,7 +2,7 @@
 
 import { call } from '../api/link.ts';
 import type { MessageLimitsResponse } from '../api/types.gen.ts';
-import { rank, type Dialog } from '../store/dialog.ts';
+import { moderates, type Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/keep.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
@@ -40,7 +40,7 @@ export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
   if (d.peer) return d.side !== 'ASKED' && (mine || Boolean(limits.revoke_direct_by_either)) && within(message.at, limits.revoke_direct_ms);
-  return rank[d.info?.role ?? 'MEMBER'] >= rank.ADMIN || (mine && within(message.at, limits.revoke_group_ms));
+  return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.revoke_group_ms));
 }
 
 /** clearable says whether the person can delete all messages of a chat for both people. */

@@ -52,3 +52,7 @@ export function listed(dialogs: Iterable<Dialog>, where: Place): Dialog[] {
 export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' || dialog?.info?.type === 'PAGE';
 
 export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.muted_until ?? 0) > now;
+
+/** moderates says whether the person has one of the rights that admins have by their rank. */
+export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS') =>
+  (info?.special ? Boolean(info.special.rights?.includes(right)) : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN);

@@ -91,7 +91,7 @@ function happened(conversation: number, event: Event) {
 const touchesList = new Set<Event['type']>([
   'DialogJoined', 'DialogLeft', 'DialogChanged', 'MessagesHidden', 'Mentioned', 'MessageRevoked', 'MessagesExpired', 'GroupChanged',
   'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'MemberJoined', 'MembersJoined', 'MemberLeft', 'MemberRemoved', 'SubscriberLeft',
-  'GroupDissolved', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged',
+  'GroupDissolved', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged', 'CustomRolesChanged',
 ]);
 
 /** own is an event of the person's own log. */
@@ -108,6 +108,7 @@ function own(event: Event) {
 function signalled(event: Event) {
   const conversation = event.channel ? Number(event.channel.slice(2)) : undefined;
   tell(event, conversation);
+  if (event.type === 'OwnRightsChanged') soon();
   if (!conversation || (event.type !== 'ReadMoved' && event.type !== 'DeliveredMoved')) return;
   const { user_id, seq = 0 } = event.body;
   const read = event.type === 'ReadMoved';

@@ -1,0 +1,22 @@
+// What a group, a channel or a tribe is, and what the person may do there.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/link.ts';
+import type { GetGroupResponse } from '../api/types.gen.ts';
+import { hear } from '../store/sync.ts';
+
+const changes = ['GroupChanged', 'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'CustomRolesChanged', 'OwnRightsChanged', 'JoinRequestsChanged', 'BecameLarge'];
+
+/** useGroup is kept up to date. */
+export function useGroup(conversation_id: number) {
+  const group = useSignal<GetGroupResponse | undefined>(undefined);
+  useEffect(() => {
+    const ask = () => call('Groups.Get', { conversation_id }).then((r) => { group.value = r; }, () => {});
+    void ask();
+    return hear((event) => {
+      if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type))) void ask();
+    });
+  }, [conversation_id]);
+  return group;
+}
