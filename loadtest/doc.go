@@ -12,5 +12,5 @@
 // once. Package talk simulates the users, package oracle checks their messages, and
 // package echo measures the lower bound of the cost. The load with files (files.go) is
 // simpler, because there the bytes cost much more than the clients. That of people
-// nearby (nearby.go) has no sockets: its server runs in the same process.
+// nearby (nearby.go) and that of a tribe (tribe.go) have no sockets: their server runs in the same process.
 package loadtest

@@ -18,6 +18,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/host"
+	"kith/gateway/session"
 	"kith/storage"
 )
 
@@ -30,7 +31,7 @@ const (
 	settlePoll = 50 * time.Millisecond
 )
 
-// An inProcess is a server without a gateway: the real host on a real store, with a clock that can skip.
+// An inProcess is a server without sockets: the real host on a real store, with a clock that can skip.
 type inProcess struct {
 	host   *host.Host
 	db     *storage.DB
@@ -38,6 +39,7 @@ type inProcess struct {
 	tenant entity.Tenant
 	clock  *skipping
 	plan   Plan
+	board  *switchboard // nil unless the plan has people who are online
 }
 
 // A skipping is the machine's clock and the time that was skipped, which has passed for the server like any other.
@@ -51,6 +53,32 @@ func (s *skipping) Elapsed() time.Duration {
 	return time.Since(s.began) + time.Duration(s.skipped.Load())
 }
 func (*skipping) Witness() host.Witness { return host.Witness{} }
+
+// measureInProcess runs a load on a server of its own, which fills in its part of the report.
+func measureInProcess(ctx context.Context, p Plan, version string, measure func(*inProcess, *Report) error) (report *Report, err error) {
+	server, err := startInProcess(p)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, server.stop()) }()
+	defer p.Progress.clear()
+	if server.board != nil {
+		writing, stop := context.WithCancel(ctx)
+		defer stop()
+		go server.board.write(writing) // It ends with the load.
+	}
+	report = &Report{Parameters: p.parameters()}
+	if report.Versions, err = versions(ctx, &Server{}); err != nil {
+		return nil, err
+	}
+	report.Versions.Kith = version
+	if err := measure(server, report); err != nil {
+		return nil, err
+	}
+	usage, err := ownUsage()
+	report.RSS = &usage.RSS
+	return report, err
+}
 
 func startInProcess(p Plan) (*inProcess, error) {
 	registry, err := entity.New(feature.All...)
@@ -70,14 +98,27 @@ func startInProcess(p Plan) (*inProcess, error) {
 		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
 	policy, _ := entity.Profile(tenant)
-	s.host, err = host.Start(host.Config{
+	cfg := host.Config{
 		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, Brief: registry.Brief,
 		Tenants: map[string]*entity.Policy{tenant: &policy}, Fatal: func(err error) { panic(err) },
-	})
+	}
+	if p.Online > 0 {
+		s.board = &switchboard{wake: make(chan struct{}, 1)}
+		s.board.hub, err = session.NewHub(session.Config{Registry: registry, Log: log})
+		cfg.Listener = s.board.hub
+	}
+	if err == nil {
+		s.host, err = host.Start(cfg)
+	}
 	if err != nil {
 		return nil, errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
 	}
 	s.tenant, _ = s.host.Tenant(tenant)
+	if s.board != nil {
+		s.board.tenant = s.tenant
+		s.board.hub.Serve(s.host, s.board)
+		s.board.hub.FlushBy(s.board)
+	}
 	return s, nil
 }
 

@@ -19,7 +19,10 @@ import (
 type Plan struct {
 	Kind        string // as the report names it
 	Users       int    // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
-	Members     int    // of the group, all online
+	Members     int    // of the group, all online; or of the tribe
+	Online      int    // of the tribe's members
+	Posts       int    // whose cost is measured, and as many messages and comments
+	Comments    int    // a minute, in the busy thread
 	Senders     int    // members who send
 	Connections int    // for an idle load
 	InFlight    int    // per sender

@@ -50,25 +50,12 @@ type crowd struct {
 // Nearby measures lists and moves of people nearby. Its server runs in this process, because no machine has sockets
 // for a million people, and because ticks would take too long on the real clock. The first FewSharers people are in one
 // city, and the last ones in a stadium there.
-func Nearby(ctx context.Context, p Plan, version string) (report *Report, err error) {
-	server, err := startInProcess(p)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, server.stop()) }()
-	defer p.Progress.clear()
-	c := &crowd{inProcess: server, rand: rand.New(rand.NewPCG(1, 1))}
-	report = &Report{Nearby: &NearbyReport{}, Parameters: p.parameters()}
-	if report.Versions, err = versions(ctx, &Server{}); err != nil {
-		return nil, err
-	}
-	report.Versions.Kith = version
-	if err := c.measure(ctx, report.Nearby); err != nil {
-		return nil, err
-	}
-	usage, err := ownUsage()
-	report.RSS = &usage.RSS
-	return report, err
+func Nearby(ctx context.Context, p Plan, version string) (*Report, error) {
+	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) error {
+		report.Nearby = &NearbyReport{}
+		c := &crowd{inProcess: server, rand: rand.New(rand.NewPCG(1, 1))}
+		return c.measure(ctx, report.Nearby)
+	})
 }
 
 func (c *crowd) measure(ctx context.Context, r *NearbyReport) (err error) {

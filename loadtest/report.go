@@ -42,6 +42,7 @@ type Report struct {
 
 	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above
 	Nearby *NearbyReport `json:"nearby,omitempty"` // only of a load of people nearby, which has of the above only the memory
+	Tribe  *TribeReport  `json:"tribe,omitempty"`  // the same for a load of a tribe
 
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
@@ -58,6 +59,9 @@ type Parameters struct {
 	Load        string  `json:"load"`
 	Users       int     `json:"users,omitempty"`
 	Members     int     `json:"members,omitempty"`
+	Online      int     `json:"online,omitempty"`
+	Posts       int     `json:"posts,omitempty"`
+	Comments    int     `json:"comments_a_minute,omitempty"`
 	Senders     int     `json:"senders,omitempty"`
 	Connections int     `json:"connections,omitempty"`
 	InFlight    int     `json:"inflight,omitempty"`
@@ -85,7 +89,7 @@ type Versions struct {
 // parameters returns the settings of a plan.
 func (p Plan) parameters() Parameters {
 	out := Parameters{
-		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections,
+		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
@@ -108,6 +112,9 @@ func (p Plan) String() string {
 	}
 	add("users", q.Users)
 	add("members", q.Members)
+	add("online", q.Online)
+	add("posts", q.Posts)
+	add("comments", q.Comments)
 	add("senders", q.Senders)
 	add("connections", q.Connections)
 	add("inflight", q.InFlight)
@@ -236,6 +243,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	}
 	if r.Nearby != nil {
 		r.Nearby.rows(row)
+	}
+	if r.Tribe != nil {
+		r.Tribe.rows(row)
 	}
 	if r.Rate != nil {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)

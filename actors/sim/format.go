@@ -182,6 +182,9 @@ func (p *printer) hearers(e *entity.Event) string {
 	default:
 		last = ", the last for " + p.user(e.Leaving)
 	}
+	if e.Veiled {
+		last += ", veiled"
+	}
 	return " → " + strings.Join(names, " ") + last
 }
 

@@ -25,6 +25,7 @@ type LoadCmd struct {
 	Idle   LoadIdleCmd   `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
 	Files  LoadFilesCmd  `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Nearby LoadNearbyCmd `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
+	Tribe  LoadTribeCmd  `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
 	Echo   LoadEchoCmd   `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
@@ -207,18 +208,12 @@ func (c *LoadFilesCmd) Run() error {
 
 // LoadNearbyCmd measures people nearby.
 type LoadNearbyCmd struct {
-	Users      int           `default:"1000000" help:"Number of people who show themselves, with those in the stadium."`
-	Cities     int           `default:"50" help:"Number of cities."`
-	Stadium    int           `default:"100000" help:"Number of people who are in one cell."`
-	Finds      int           `default:"3000" help:"Number of lists of each kind."`
-	Moves      int           `default:"50000" help:"Largest number of people who move."`
-	Warmup     time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
-	Dir        string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
-	InMemory   bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
-	Cache      string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
-	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the lists and moves."`
-	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Users   int `default:"1000000" help:"Number of people who show themselves, with those in the stadium."`
+	Cities  int `default:"50" help:"Number of cities."`
+	Stadium int `default:"100000" help:"Number of people who are in one cell."`
+	Finds   int `default:"3000" help:"Number of lists of each kind."`
+	Moves   int `default:"50000" help:"Largest number of people who move."`
+	inProcessFlags
 }
 
 // Help is what `kith load nearby --help` says below its first line.
@@ -234,26 +229,75 @@ people are compared with lists among the first 1,000. A wrong list, or a move th
 
 // Run measures.
 func (c *LoadNearbyCmd) Run() error {
-	cache, ok := toInt(c.Cache, "cache_bytes")
 	switch {
-	case !ok || cache < 1:
-		return usage("--cache must be " + wantInt("cache_bytes"))
 	case c.Cities < 1 || c.Cities > loadtest.MaxCities:
 		return usage(fmt.Sprintf("--cities must be from 1 to %d", loadtest.MaxCities))
 	case c.Stadium < 1 || c.Users-c.Stadium < loadtest.FewSharers:
 		return usage(fmt.Sprintf("--stadium must be at least 1, and --users at least %d more", loadtest.FewSharers))
-	case c.Finds < 1 || c.Moves < 1 || c.Warmup < 0:
-		return usage("--finds and --moves must be at least 1, and --warmup not negative")
+	case c.Finds < 1 || c.Moves < 1:
+		return usage("--finds and --moves must be at least 1")
 	}
-	plan := loadtest.Plan{
-		Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves, Warmup: c.Warmup,
-		Dir: c.Dir, InMemory: c.InMemory, CacheBytes: cache,
+	return c.run(loadtest.Plan{Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves}, loadtest.Nearby)
+}
+
+// LoadTribeCmd measures a tribe.
+type LoadTribeCmd struct {
+	Members  int           `default:"100000" help:"Number of members."`
+	Online   int           `default:"20000" help:"Number of members who have the tribe and the thread open."`
+	Posts    int           `default:"60000" help:"Number of posts whose cost is measured, and of messages and comments."`
+	Comments int           `default:"1000" help:"Comments a minute in the busy thread."`
+	Size     int           `default:"100" help:"Bytes of text in each."`
+	Duration time.Duration `default:"1m" help:"How long the thread is busy."`
+	inProcessFlags
+}
+
+// Help is what `kith load tribe --help` says below its first line.
+func (LoadTribeCmd) Help() string {
+	return `Examples:
+
+  kith load tribe
+  kith load tribe --members 5000 --online 1000 --duration 10s --in-memory
+
+The server runs in this process, on a temporary store. Its sessions are real, but they have no sockets. Posts are compared with
+messages in a group. A missing frame, more than one a second from the thread, or a ban that does not hold sets the exit code to 1.`
+}
+
+// Run measures.
+func (c *LoadTribeCmd) Run() error {
+	switch {
+	case c.Online < loadtest.FewestOnline || c.Members < c.Online || c.Members > 100_000:
+		return usage(fmt.Sprintf("--online must be at least %d, and --members from that to 100000", loadtest.FewestOnline))
+	case c.Posts < 10 || c.Comments < 1 || c.Duration < time.Second:
+		return usage("--posts must be at least 10, --comments at least 1, and --duration at least 1s")
+	case c.Size < 1 || c.Size > 1000:
+		return usage("--size must be from 1 to 1000, which is the longest comment")
 	}
+	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, loadtest.Tribe)
+}
+
+// inProcessFlags are the flags of the loads whose server runs in the same process.
+type inProcessFlags struct {
+	Warmup     time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
+	Dir        string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
+	InMemory   bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
+	Cache      string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
+	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
+	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, or the busy thread."`
+	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+}
+
+func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadtest.Plan, string) (*loadtest.Report, error)) error {
+	cache, ok := toInt(f.Cache, "cache_bytes")
+	switch {
+	case !ok || cache < 1:
+		return usage("--cache must be " + wantInt("cache_bytes"))
+	case f.Warmup < 0:
+		return usage("--warmup must not be negative")
+	}
+	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
 	tuneMemory(os.Getenv, os.DirFS("/"))
-	flags := loadFlags{JSON: c.JSON, Profile: c.Profile, NoProgress: c.NoProgress}
-	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
-		return loadtest.Nearby(ctx, p, version)
-	})
+	flags := loadFlags{JSON: f.JSON, Profile: f.Profile, NoProgress: f.NoProgress}
+	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) { return load(ctx, p, version) })
 }
 
 // LoadEchoCmd measures a bare echo server.

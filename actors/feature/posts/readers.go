@@ -1,6 +1,8 @@
 package posts
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/conversation"
@@ -32,8 +34,10 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	if proto.Equal(old, row) {
 		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
 	}
-	if wrote && widens(old, row) && !conversation.Can(tx, me, pb.Right_SEND) {
-		return nil, entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
+	if widens(old, row) {
+		if err := mayWiden(tx, me, req.Seq); err != nil {
+			return nil, err
+		}
 	}
 	conversation.Resettle(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
@@ -48,7 +52,19 @@ func widens(old, row *pb.PostSettings) bool {
 	case old.Kind == pb.Readers_KIND_UNSPECIFIED:
 		return row.Kind == pb.Readers_PUBLIC
 	}
-	return !proto.Equal(&pb.PostSettings{Kind: old.Kind, Chosen: old.Chosen}, &pb.PostSettings{Kind: row.Kind, Chosen: row.Chosen})
+	return old.Kind != row.Kind || slices.ContainsFunc(row.Chosen, func(number uint32) bool { return !slices.Contains(old.Chosen, number) })
+}
+
+// mayWiden returns an error unless the author may show a post to more people.
+func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64) error {
+	if !conversation.Can(tx, me, pb.Right_SEND) {
+		return entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
+	}
+	thread, err := entity.Ask[*pb.GlanceAtThreadResponse](tx, &pb.GlanceAtThreadRequest{ConversationId: tx.Self().ID, Seq: seq})
+	if thread.GetTotal() > 0 {
+		return entity.Errorf(entity.Denied, "a post with comments cannot be shown to more people, because the comments were not written for them")
+	}
+	return err
 }
 
 func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceResponse, error) {

@@ -1,0 +1,268 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/pb"
+)
+
+const (
+	// FewestOnline is the smallest number of members who are online in a load of a tribe. With fewer, the group
+	// that it is compared with would not be large.
+	FewestOnline = watchedAbove + 1
+	// rounds is how often messages and posts take turns, so that a noisy machine slows down both.
+	rounds = 3
+	// heardInRound is the number of messages or posts that go to everybody who is online in each round.
+	heardInRound = 10
+	// pagesRead is the number of pages of each kind whose cost is measured.
+	pagesRead = 200
+)
+
+// A tribe is a load of a tribe in progress. Member 0 owns it, and the first members are online. These are also in
+// a group, with whose messages posts are compared.
+type tribe struct {
+	*inProcess
+	id, group    uint64
+	post, thread uint64 // the post that everybody discusses; member 1 has written it
+	plugs        []*plug
+}
+
+// Tribe measures a large tribe with a busy thread. Its server runs in this process, with simulated sessions.
+func Tribe(ctx context.Context, p Plan, version string) (*Report, error) {
+	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) error {
+		report.Tribe = &TribeReport{}
+		t := &tribe{inProcess: server}
+		for _, part := range []func(context.Context, *TribeReport) error{t.found, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude} {
+			if err := part(ctx, report.Tribe); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (t *tribe) call(member int, req proto.Message) (proto.Message, error) {
+	return t.callAs(userName(member), req)
+}
+
+func (t *tribe) found(ctx context.Context, r *TribeReport) error {
+	founded, err := t.call(0, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Load", Visibility: pb.Conversation_PUBLIC})
+	if err != nil {
+		return err
+	}
+	created, err := t.call(0, &pb.CreateGroupRequest{RequestId: "group", Name: "Load", JoinRule: pb.JoinRule_OPEN})
+	if err != nil {
+		return err
+	}
+	t.id, t.group = founded.(*pb.CreateTribeResponse).ConversationId, created.(*pb.CreateGroupResponse).ConversationId
+	join := func(conversation uint64, people int) func() error {
+		return func() error {
+			return t.each(ctx, "joining", callers, people-1, func(n int) error {
+				_, err := t.call(n+1, &pb.JoinRequest{ConversationId: conversation})
+				return err
+			})
+		}
+	}
+	used, err := t.cpuOf(ctx, join(t.id, t.plan.Members))
+	if r.CPUPerJoin = micros(used) / float64(t.plan.Members); err != nil {
+		return err
+	}
+	_, err = t.cpuOf(ctx, join(t.group, t.plan.Online))
+	return err
+}
+
+// say lets members who may be online send so many texts to a conversation, and returns the CPU time for each, in µs. done
+// waits for what follows from them.
+func (t *tribe) say(ctx context.Context, what string, to uint64, n int, done func() error) (float64, error) {
+	used, err := t.cpuOf(ctx, func() error {
+		return errors.Join(t.each(ctx, what, callers, n, func(i int) error { return t.send(i%FewestOnline, to) }), done())
+	})
+	return micros(used) / float64(n), err
+}
+
+func (t *tribe) send(member int, to uint64) error {
+	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("x", t.plan.Size)}}}
+	_, err := t.call(member, &pb.SendRequest{ConversationId: to, Content: text})
+	return err
+}
+
+// open publishes a post and opens its thread.
+func (t *tribe) open() error {
+	sent, err := t.call(1, &pb.SendRequest{ConversationId: t.id, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "Discuss."}}}})
+	if err != nil {
+		return err
+	}
+	t.post = sent.(*pb.SendResponse).Seq
+	opened, err := t.call(1, &pb.OpenThreadRequest{ConversationId: t.id, Seq: t.post})
+	if err == nil {
+		t.thread = opened.(*pb.OpenThreadResponse).ConversationId
+	}
+	return err
+}
+
+// write measures messages, posts and comments while nobody is online.
+func (t *tribe) write(ctx context.Context, r *TribeReport) error {
+	if err := t.open(); err != nil {
+		return err
+	}
+	for range rounds {
+		for _, kind := range []struct {
+			name string
+			to   uint64
+			cpu  *float64
+		}{{"messages", t.group, &r.Message.CPU}, {"posts", t.id, &r.Post.CPU}, {"comments", t.thread, &r.CPUPerComment}} {
+			used, err := t.say(ctx, kind.name, kind.to, t.plan.Posts/rounds, func() error { return nil })
+			if *kind.cpu += used / rounds; err != nil {
+				return err
+			}
+		}
+	}
+	return t.open()
+}
+
+// connect brings members online, with the tribe, the thread and the group open.
+func (t *tribe) connect(ctx context.Context, r *TribeReport) error {
+	t.plugs = make([]*plug, t.plan.Online)
+	used, err := t.cpuOf(ctx, func() error {
+		return t.each(ctx, "connecting", callers/4, len(t.plugs), func(n int) (err error) {
+			if t.plugs[n], err = t.board.connect(ctx, userName(n)); err != nil {
+				return err
+			}
+			return errors.Join(t.plugs[n].subscribe(ctx, t.id), t.plugs[n].subscribe(ctx, t.thread), t.plugs[n].subscribe(ctx, t.group))
+		})
+	})
+	r.CPUPerSession = micros(used) / float64(len(t.plugs))
+	return err
+}
+
+// publish measures messages and posts that reach everybody who is online, once each.
+func (t *tribe) publish(ctx context.Context, r *TribeReport) error {
+	sent := int64(0)
+	for range rounds {
+		for _, kind := range []struct {
+			to   uint64
+			cost *SendingReport
+		}{{t.group, &r.Message}, {t.id, &r.Post}} {
+			sent += heardInRound
+			used, err := t.say(ctx, "publishing", kind.to, heardInRound, func() error {
+				return t.everyPlug(ctx, fmt.Sprint(sent, " publications"), func(p *plug) bool { return p.publications.Load() == sent })
+			})
+			if kind.cost.CPUPerReceiver += used / rounds / float64(len(t.plugs)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *tribe) everyPlug(ctx context.Context, what string, has func(*plug) bool) error {
+	for n, p := range t.plugs {
+		if err := until(ctx, what+" at "+userName(n), func() bool { return has(p) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// discuss lets members comment at the plan's rate, and counts the frames that each reader gets.
+func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
+	stop, err := profileSelf(t.plan.Profile)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stop()) }()
+	r.Comments = max(1, int(t.plan.Duration.Minutes()*float64(t.plan.Comments)))
+	began, ended := time.Now(), time.Time{}
+	used, err := t.cpuOf(ctx, func() error {
+		defer func() { ended = time.Now() }()
+		written := t.each(ctx, "commenting", callers, r.Comments, func(n int) error {
+			due := began.Add(t.plan.Duration * time.Duration(n) / time.Duration(r.Comments))
+			return errors.Join(sleep(ctx, time.Until(due)), t.send(t.plan.Members-1-n%t.plan.Members, t.thread))
+		})
+		return errors.Join(written, t.everyPlug(ctx, "a signal", func(p *plug) bool { return p.commented.Load() > 0 }), sleep(ctx, time.Second))
+	})
+	r.Seconds = ended.Sub(began).Seconds()
+	r.Cores = used.Seconds() / r.Seconds
+	r.FewestFrames = t.plugs[0].commented.Load()
+	for _, p := range t.plugs {
+		r.FewestFrames, r.MostFrames = min(r.FewestFrames, p.commented.Load()), max(r.MostFrames, p.commented.Load())
+	}
+	if seconds := time.Since(began).Seconds(); err == nil && float64(r.MostFrames) > seconds+1 {
+		return fmt.Errorf("a reader of the thread got %d frames in %.0f seconds", r.MostFrames, seconds)
+	}
+	return err
+}
+
+// read measures first pages, as members who have not asked before.
+func (t *tribe) read(ctx context.Context, r *TribeReport) (err error) {
+	r.PostsPage, err = t.pages(ctx, &pb.ListPostsRequest{ConversationId: t.id}, func(reply proto.Message) (int, bool) {
+		posts := reply.(*pb.ListPostsResponse).Posts
+		return len(posts), len(posts) > 0
+	})
+	if err != nil {
+		return err
+	}
+	r.CommentsPage, err = t.pages(ctx, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post, Order: pb.ListCommentsRequest_LATEST}, func(reply proto.Message) (int, bool) {
+		page := reply.(*pb.ListCommentsResponse)
+		return len(page.Comments), int(page.Total) == r.Comments
+	})
+	return err
+}
+
+func (t *tribe) pages(ctx context.Context, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
+	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
+	before, unknown := ownUsage()
+	err = t.each(ctx, "reading", 1, pagesRead, func(n int) error {
+		began, right := time.Now(), false
+		reply, err := t.call(n*t.plan.Members/pagesRead, req)
+		if err != nil {
+			return err
+		}
+		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // It is in the range.
+		if r.Items, right = check(reply); !right {
+			return fmt.Errorf("a page lacks what was written: %v", reply)
+		}
+		return nil
+	})
+	after, lost := ownUsage()
+	if err = errors.Join(err, unknown, lost); err != nil {
+		return r, err
+	}
+	p50, p99 := quantiles(times)
+	r.CPU, r.P50Ms, r.P99Ms = micros(after.CPU-before.CPU)/pagesRead, *p50, *p99
+	return r, nil
+}
+
+// exclude measures how soon somebody's sessions lose the thread, and checks that they can no longer use it.
+func (t *tribe) exclude(ctx context.Context, r *TribeReport) error {
+	for _, one := range []struct {
+		by, who  int
+		req      proto.Message
+		channels int64 // that end
+		took     *float64
+	}{
+		{0, 2, &pb.RemoveRequest{ConversationId: t.id, UserId: userName(2)}, 2, &r.BanMs},
+		{3, 3, &pb.LeaveRequest{ConversationId: t.id}, 2, &r.LeaveMs},
+		{1, 4, &pb.BlockRequest{UserId: userName(4)}, 1, &r.BlockMs},
+	} {
+		began := time.Now()
+		if _, err := t.call(one.by, one.req); err != nil {
+			return err
+		}
+		if _, err := t.call(one.who, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post}); err == nil || t.send(one.who, t.thread) == nil {
+			return fmt.Errorf("%s can still read or write comments after %T", userName(one.who), one.req)
+		}
+		if err := until(ctx, "the end of the channels of "+userName(one.who), func() bool { return t.plugs[one.who].ended.Load() == one.channels }); err != nil {
+			return err
+		}
+		*one.took = float64(time.Since(began).Microseconds()) / 1000
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package loadtest
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The load checks by itself that each reader gets at most a frame a second, and that a ban, leaving and a block end a thread's channel.
+func TestALoadOfATribeMeasuresPostsAndABusyThread(t *testing.T) {
+	plan := Plan{Kind: "tribe", Members: FewestOnline + 20, Online: FewestOnline, Posts: 30, Comments: 1200, Size: 10, Duration: 2 * time.Second, InMemory: true, Dir: t.TempDir()}
+	report, err := Tribe(t.Context(), plan, "dev")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var table bytes.Buffer
+	if err := report.WriteTable(&table, false); err != nil {
+		t.Fatal(err)
+	}
+	if r := report.Tribe; r.Comments != 40 || r.MostFrames == 0 || r.PostsPage.Items != 20 || r.CommentsPage.Items != 20 || r.BlockMs == 0 || !strings.Contains(table.String(), "(goal: 1000)") {
+		t.Errorf("the report is\n%s", table.String())
+	}
+}
