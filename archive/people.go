@@ -79,6 +79,9 @@ func (w *writer) entitle(id uint64) error {
 		if peer = dialog.GetPeer(); peer == "" {
 			now, _ := entity.Ask[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Refused if they never were a member.
 			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
+			if now.GetInfo().GetType() == pb.Conversation_THREAD {
+				title = w.say("Comments on a post")
+			}
 		}
 	})
 	if err == nil {

@@ -74,13 +74,18 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 	if m == nil {
 		return entity.Reach{}
 	}
-	h := hiding{view: v, member: m.Number}
-	reach := entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
-	if HasPosts(v) {
+	reach := ownReach(v, m)
+	if own := reach.Hidden; HasPosts(v) {
 		reader := &Reader{v: v, who: viewer, member: m}
-		reach.Hidden = func(seq uint64) bool { return h.hides(seq) || reader.hides(seq) }
+		reach.Hidden = func(seq uint64) bool { return own(seq) || reader.hides(seq) }
 	}
 	return reach
+}
+
+// ownReach returns the time of a member, without what they have deleted for themselves.
+func ownReach(v *entity.View, m *pb.Member) entity.Reach {
+	h := hiding{view: v, member: m.Number}
+	return entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
 }
 
 // wholeHiding is how many hidden messages of a member are read at once. Few people have
@@ -181,7 +186,7 @@ func Answered(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, er
 // can be included in an event that is sent to all of them. It returns false if it would have
 // to read too much to be sure; clients then request the message.
 func AllMayRead(tx *entity.Tx, seq uint64) bool {
-	if ReadOneByOne(tx) || ForFewer(tx, seq) {
+	if Veils(tx, seq) {
 		return false
 	}
 	info := Of(tx)

@@ -47,6 +47,21 @@ func ForFewer(v entity.Viewer, seq uint64) bool {
 	return row.GetKind() > pb.Readers_MEMBERS
 }
 
+// Veils reports whether the message at seq is never sent to anybody, so that each reader has to ask for it.
+func Veils(v entity.Viewer, seq uint64) bool { return ReadOneByOne(v) || ForFewer(v, seq) }
+
+// SentReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
+// with tribes in it, and no device is given a post that it would have to delete after a block.
+func SentReach(v *entity.View, m *pb.Member) entity.Reach {
+	reach := ownReach(v, m)
+	if own := reach.Hidden; HasPosts(v) {
+		reach.Hidden = func(seq uint64) bool { return own(seq) || Veils(v, seq) && isMessage(v.Event(seq)) }
+	}
+	return reach
+}
+
+func isMessage(e *entity.Event) bool { return e != nil && e.Type.Class == pb.Class_HISTORY }
+
 // Publish is Send for a message that may be a post with its own readers. readers may be nil.
 func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint64, error) {
 	if readers == nil {
@@ -220,11 +235,11 @@ func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
 // hides is the Hidden of a Reach in a tribe or on a page. Of a page it judges only the posts for fewer: a block ends a
 // follow, and who has followed keeps what they have read, as in a channel.
 func (r *Reader) hides(seq uint64) bool {
-	if !ReadOneByOne(r.v) && !ForFewer(r.v, seq) {
+	if !Veils(r.v, seq) {
 		return false
 	}
 	e := r.v.Event(seq)
-	if e == nil || e.Type.Class != pb.Class_HISTORY {
+	if !isMessage(e) {
 		return false // It may name the seq of a post, but no person and no words: see veil.
 	}
 	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.Reads(e)
@@ -232,7 +247,7 @@ func (r *Reader) hides(seq uint64) bool {
 
 // WhoReads returns those of some members who may read the message at seq. It asks for all of them at once.
 func WhoReads(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Member) {
-	if len(members) == 0 || !ReadOneByOne(v) && !ForFewer(v, seq) {
+	if len(members) == 0 || !Veils(v, seq) {
 		return members
 	}
 	post := v.Event(seq)
@@ -262,7 +277,7 @@ func veil(tx *entity.Tx, body entity.Message) entity.Veil {
 	}
 	switch body.(type) {
 	case *pb.MessageSent:
-		if ReadOneByOne(tx) || ForFewer(tx, tx.Head().Seq) {
+		if Veils(tx, tx.Head().Seq) {
 			return entity.Veiled
 		}
 	case interface{ GetSeq() uint64 }:

@@ -48,6 +48,13 @@ func (r *Registry) Live(e *Event) *Event {
 	if !e.Veiled {
 		return e
 	}
+	return r.veil(e)
+}
+
+// Veil returns the event that stands for another one, which its reader has to ask for.
+func (v *View) Veil(e *Event) *Event { return v.reg.veil(e) }
+
+func (r *Registry) veil(e *Event) *Event {
 	body := &pb.Veiled{}
 	return &Event{Ref: e.Ref, Seq: e.Seq, Stamp: e.Stamp, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, Leaving: e.Leaving}
 }

@@ -167,6 +167,16 @@ var trials = []trial{
 	}, "ok ok ok ok not_found"},
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
 	{"Polls.Close", poll(nil), "ok ok denied not_found not_found"},
+	{"Posts.List", of(nil), "ok ok ok ok ok"}, // A group has no posts.
+	{"Posts.Get", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Posts.Change", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Posts.Audience", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Comments.Open", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Comments.List", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Comments.MarkSeen", of(nil), "ok ok ok ok ok"},
+	{"Favourites.Set", of(object{"seq": 3, "on": true}), "ok ok ok ok ok"},
+	{"Browsing.Note", of(nil), "ok ok ok ok ok"},
+	{"Browsing.Delete", of(nil), "ok ok ok ok ok"},
 	{"Typing.Type", of(nil), "ok ok ok not_found not_found"},
 	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // Nobody has agreed.
 	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},

@@ -149,7 +149,7 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	switch {
 	case sent.Revoked:
 		return nil, conversation.Revoked(seq)
-	case conversation.ReadOneByOne(v) || conversation.ForFewer(v, seq) || sent.Content.GetPost() != nil:
+	case conversation.Veils(v, seq) || sent.Content.GetPost() != nil:
 		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
 	case sent.Content == nil:
 		return nil, entity.Errorf(entity.NotFound, "message %d was edited while you were not a member", seq)

@@ -77,8 +77,10 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 		return nil, err
 	}
 	now := &pb.DialogState{Head: lastOf(v, m)}
-	if last := lastMessage(v, v.Reach(v.Caller())); last != nil {
-		now.Last = last.Wire()
+	if !conversation.ReadOneByOne(v) {
+		if last := lastMessage(v, conversation.SentReach(v, m)); last != nil {
+			now.Last = last.Wire()
+		}
 	}
 	if m.Role != pb.Role_ROLE_UNSPECIFIED {
 		read := conversation.ReadTo(v, m)
