@@ -7,6 +7,7 @@ import './town.test.mjs'; // First, because it waits longest.
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
+import './roles.test.mjs';
 import './history.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';

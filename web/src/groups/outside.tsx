@@ -69,7 +69,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
 }
 
 /** Ask is the way in where a moderator decides. */
-function Ask({ group: { conversation_id, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
+function Ask({ group: { conversation_id = 0, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
   const text = useSignal('');
   const send = (e: Event) => {
     e.preventDefault();

@@ -1,0 +1,122 @@
+// Roles, restrictions, links, requests to join and the admin log.
+
+import assert from 'node:assert/strict';
+import { axe, barriers } from './access.test.mjs';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+const button = (where, name) => where.getByRole('button', { name, exact: true });
+const sheet = (p) => p.page.getByRole('dialog');
+const details = (p, group) => p.page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
+
+async function looked(world, p, name) {
+  await p.page.evaluate(() => Promise.all(document.getAnimations().map((a) => a.finished.catch(() => {}))));
+  assert.deepEqual(await p.page.evaluate(barriers), []);
+  await world.pictured(p, name);
+}
+
+async function checked(world, name) {
+  const p = await world.person(name);
+  await p.context.addInitScript({ path: axe });
+  await p.page.reload();
+  return p;
+}
+
+async function about(p, who, action) {
+  await button(p.page, `What to do with ${who}`).click();
+  await p.page.getByRole('menuitem', { name: action }).click();
+}
+
+story('roles: a moderator is made, mutes somebody who reads why, and all of it is in the log', async (world) => {
+  const [ann, bob, cat] = [await checked(world, 'Ann'), await world.person('Bob'), await world.person('Cat')];
+  const group = await world.group('Choir', ann, bob, cat);
+  await Promise.all([details(ann, group), details(bob, group), cat.opens('Choir')]);
+
+  await button(ann.page, 'Roles').click();
+  await button(ann.page, 'New role').click();
+  await sheet(ann).getByRole('textbox').fill('Steward');
+  for (const [right, to] of [['Restrict people', 'Allowed'], ['Send pictures', 'Allowed'], ['Send files', 'Denied']]) await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
+  assert.match(await sheet(ann).getByRole('status').innerText(), /^A member with it gains: Restrict people\s+A member with it loses: Send files$/);
+  await looked(world, ann, 'role');
+  await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
+  await button(sheet(ann), 'Save').click();
+  await ann.page.getByRole('button', { name: /^Steward/ }).waitFor();
+  await looked(world, ann, 'roles');
+
+  await button(ann.page, 'Members').click();
+  await about(ann, 'Bob', 'Roles and title');
+  await sheet(ann).getByRole('textbox').fill('Tenor');
+  await sheet(ann).getByRole('switch', { name: 'Steward' }).check();
+  await looked(world, ann, 'member');
+  await button(sheet(ann), 'Save').click();
+  await ann.page.getByRole('button', { name: /Bob.*Steward.*Tenor/ }).waitFor();
+
+  await about(bob, 'Cat', 'Restrict'); // Without a reload.
+  assert.equal(await button(bob.page, 'What to do with Ann').count(), 0);
+  await button(sheet(bob), 'Restrict').click();
+  await cat.page.getByText(/^A moderator has restricted you: you cannot write here until /).waitFor();
+  await world.pictured(cat, 'muted');
+  await world.pictured(bob, 'members');
+
+  await about(ann, 'Cat', 'Restrict');
+  await sheet(ann).getByRole('switch', { name: 'Mute completely' }).uncheck();
+  await looked(world, ann, 'restrict');
+  await button(sheet(ann), 'Lift the restriction').click();
+  await cat.writes('buy this');
+  await until(true, async () => JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'));
+
+  await about(ann, 'Cat', 'Remove');
+  await sheet(ann).getByRole('combobox').selectOption({ label: '1 day' });
+  await sheet(ann).getByRole('switch').check();
+  await looked(world, ann, 'ban');
+  await button(sheet(ann), 'Remove').click();
+  await until(false, async () => JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'));
+  assert.ok((await ann.call('Groups.Bans', { conversation_id: group })).users[0].until > Date.now());
+
+  await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
+  await button(ann.page, 'Log').click();
+  for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”']) await ann.page.getByText(line).waitFor();
+  await looked(world, ann, 'log');
+  await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
+  await ann.page.getByText('Cat joined').waitFor();
+  assert.equal(await ann.page.getByText('Ann removed Cat').count(), 0);
+});
+
+story('roles: a link that needs approval leads to a request, and ends when it is revoked', async (world) => {
+  const [ann, bob] = [await checked(world, 'Ann'), await checked(world, 'Bob')];
+  const { conversation_id: group } = await ann.call('Groups.Create', { request_id: 'closed', name: 'Choir', announcement: 'Thursdays at seven' });
+  await details(ann, group);
+  await button(ann.page, 'Links').click();
+  await button(ann.page, 'New link').click();
+  await sheet(ann).getByRole('textbox').fill('Poster');
+  await looked(world, ann, 'link');
+  await sheet(ann).getByRole('switch').check();
+  await button(sheet(ann), 'Create').click();
+  const { hash } = new URL(await ann.page.getByText(/#\/c\/\d+\/join\//).innerText());
+  await looked(world, ann, 'links');
+
+  const follow = () => bob.page.evaluate((to) => { location.hash = to; }, hash);
+  await follow();
+  await bob.page.getByRole('textbox', { name: 'A few words' }).fill('I sing bass');
+  await looked(world, bob, 'asking');
+  await button(bob.page, 'Ask to join').click();
+  await button(bob.page, 'Withdraw the request').waitFor();
+
+  await ann.page.getByRole('button', { name: /^Requests ?1$/ }).click();
+  await ann.page.getByText('I sing bass').waitFor();
+  await looked(world, ann, 'requests');
+  await button(ann.page, 'Let in Bob').click();
+  await bob.field.waitFor();
+
+  await bob.page.evaluate(() => { location.hash = '#/'; });
+  await button(ann.page, 'Links').click();
+  await ann.page.getByText(/^Joined: 1/).waitFor();
+  await button(ann.page, 'Revoke Poster').click();
+  await button(sheet(ann), 'Revoke').click();
+  await until(undefined, async () => (await ann.call('Groups.Links', { conversation_id: group })).links);
+  await bob.call('Groups.Leave', { conversation_id: group });
+  await bob.row('Choir').waitFor({ state: 'detached' });
+  await bob.page.reload();
+  await follow();
+  await bob.page.getByRole('heading', { name: 'This link does not work' }).waitFor();
+});
