@@ -40,8 +40,20 @@ func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (u
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
 	}
+	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.Under != 0 {
+		entered, _ := entity.Defined[gate](tx, "tribes")
+		return seq, entered(tx, users)
+	}
 	return seq, nil
 }
+
+// TribeGate declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
+// would not do: there are many doors, and large conversations have no events for joins.
+func TribeGate(entered func(tx *entity.Tx, users []string) error) entity.Part {
+	return entity.Define("tribes", gate(entered))
+}
+
+type gate func(tx *entity.Tx, users []string) error
 
 // TakingPart returns those of some users who are members, and have shown that they want to be: they have
 // joined by themselves, or have written something. An app brings together whom it likes.

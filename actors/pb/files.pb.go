@@ -565,7 +565,7 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 }
 
 // A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
-// For a file of their own, the ref is enough.
+// For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Ref            string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`

@@ -243,7 +243,8 @@ type GetGroupResponse struct {
 	Signatures     bool                   `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Only in a channel: posts show who wrote them.
 	// Clients must subscribe to the log of a large conversation while it is open. They receive
 	// the events of a small conversation without that.
-	Large         bool `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
+	Large         bool   `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
+	TribeId       uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // Of the tribe to which a group belongs; 0: none.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -360,6 +361,13 @@ func (x *GetGroupResponse) GetLarge() bool {
 		return x.Large
 	}
 	return false
+}
+
+func (x *GetGroupResponse) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
+	}
+	return 0
 }
 
 // GroupMembersRequest lists members in the order of their user numbers. In a channel,
@@ -3001,6 +3009,166 @@ func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
+type TakeOutRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
+	Expelled      bool                   `protobuf:"varint,2,opt,name=expelled,proto3" json:"expelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOutRequest) Reset() {
+	*x = TakeOutRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOutRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOutRequest) ProtoMessage() {}
+
+func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOutRequest.ProtoReflect.Descriptor instead.
+func (*TakeOutRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *TakeOutRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *TakeOutRequest) GetExpelled() bool {
+	if x != nil {
+		return x.Expelled
+	}
+	return false
+}
+
+type TakeOutResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOutResponse) Reset() {
+	*x = TakeOutResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOutResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOutResponse) ProtoMessage() {}
+
+func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOutResponse.ProtoReflect.Descriptor instead.
+func (*TakeOutResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+}
+
+type DisbandRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisbandRequest) Reset() {
+	*x = DisbandRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisbandRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisbandRequest) ProtoMessage() {}
+
+func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
+func (*DisbandRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+}
+
+type DisbandResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisbandResponse) Reset() {
+	*x = DisbandResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisbandResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisbandResponse) ProtoMessage() {}
+
+func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
+func (*DisbandResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+}
+
 type DissolvePageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
@@ -3010,7 +3178,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3190,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3203,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3053,7 +3221,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3233,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3246,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 // GroupCreated is the first event of a group.
@@ -3091,7 +3259,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3271,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3284,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3138,7 +3306,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3318,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3331,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3183,7 +3351,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3363,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3376,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3228,7 +3396,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3408,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3421,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3274,7 +3442,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3454,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3467,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3330,7 +3498,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3510,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3523,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3402,7 +3570,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3582,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3595,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -3440,7 +3608,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3620,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3633,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3486,7 +3654,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3666,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3679,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3531,7 +3699,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3711,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3724,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3578,7 +3746,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3758,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3771,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3640,7 +3808,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3820,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3833,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3708,7 +3876,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3888,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3901,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -3768,7 +3936,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +3948,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +3961,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -3821,7 +3989,7 @@ type GroupRations struct {
 
 func (x *GroupRations) Reset() {
 	*x = GroupRations{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +4001,7 @@ func (x *GroupRations) String() string {
 func (*GroupRations) ProtoMessage() {}
 
 func (x *GroupRations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +4014,7 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
 func (*GroupRations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GroupRations) GetInvitedUntil() int64 {
@@ -3883,7 +4051,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\arefused\x18\x03 \x03(\tR\arefused\x12\x18\n" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\":\n" +
 	"\x0fGetGroupRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xca\x03\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xe5\x03\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
@@ -3900,7 +4068,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"signatures\x18\v \x01(\bR\n" +
 	"signatures\x12\x14\n" +
-	"\x05large\x18\f \x01(\bR\x05largeJ\x04\b\r\x10\x0e\"\x84\x01\n" +
+	"\x05large\x18\f \x01(\bR\x05large\x12\x19\n" +
+	"\btribe_id\x18\x15 \x01(\x04R\atribeIdJ\x04\b\r\x10\x0e\"\x84\x01\n" +
 	"\x13GroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -4056,7 +4225,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x12UndoAddingResponse\"/\n" +
 	"\x14WithdrawMinorRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x17\n" +
-	"\x15WithdrawMinorResponse\"+\n" +
+	"\x15WithdrawMinorResponse\"@\n" +
+	"\x0eTakeOutRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1a\n" +
+	"\bexpelled\x18\x02 \x01(\bR\bexpelled\"\x11\n" +
+	"\x0fTakeOutResponse\"\x10\n" +
+	"\x0eDisbandRequest\"\x11\n" +
+	"\x0fDisbandResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
 	"\x14DissolvePageResponse\".\n" +
@@ -4117,7 +4292,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fGroupRations\x12#\n" +
 	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\x98\x14\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xb0\x15\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4153,7 +4328,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"UndoAdding\x12\x1a.kith.v1.UndoAddingRequest\x1a\x1b.kith.v1.UndoAddingResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
+	"\aTakeOut\x12\x17.kith.v1.TakeOutRequest\x1a\x18.kith.v1.TakeOutResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
+	"\aDisband\x12\x17.kith.v1.DisbandRequest\x1a\x18.kith.v1.DisbandResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -4168,7 +4345,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),        // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),       // 1: kith.v1.CreateGroupResponse
@@ -4228,46 +4405,50 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*UndoAddingResponse)(nil),        // 55: kith.v1.UndoAddingResponse
 	(*WithdrawMinorRequest)(nil),      // 56: kith.v1.WithdrawMinorRequest
 	(*WithdrawMinorResponse)(nil),     // 57: kith.v1.WithdrawMinorResponse
-	(*DissolvePageRequest)(nil),       // 58: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),      // 59: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),              // 60: kith.v1.GroupCreated
-	(*MemberJoined)(nil),              // 61: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                // 62: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),             // 63: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),               // 64: kith.v1.RoleChanged
-	(*GroupChanged)(nil),              // 65: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),            // 66: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),             // 67: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),        // 68: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),           // 69: kith.v1.InvitationEnded
-	(*Ban)(nil),                       // 70: kith.v1.Ban
-	(*InvitedPerson)(nil),             // 71: kith.v1.InvitedPerson
-	(*Invitation)(nil),                // 72: kith.v1.Invitation
-	(*Adder)(nil),                     // 73: kith.v1.Adder
-	(*GroupRations)(nil),              // 74: kith.v1.GroupRations
-	(*Permissions)(nil),               // 75: kith.v1.Permissions
-	(JoinRule)(0),                     // 76: kith.v1.JoinRule
-	(Role)(0),                         // 77: kith.v1.Role
-	(Conversation_Type)(0),            // 78: kith.v1.Conversation.Type
+	(*TakeOutRequest)(nil),            // 58: kith.v1.TakeOutRequest
+	(*TakeOutResponse)(nil),           // 59: kith.v1.TakeOutResponse
+	(*DisbandRequest)(nil),            // 60: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),           // 61: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),       // 62: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),      // 63: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),              // 64: kith.v1.GroupCreated
+	(*MemberJoined)(nil),              // 65: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                // 66: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),             // 67: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),               // 68: kith.v1.RoleChanged
+	(*GroupChanged)(nil),              // 69: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),            // 70: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),             // 71: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),        // 72: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),           // 73: kith.v1.InvitationEnded
+	(*Ban)(nil),                       // 74: kith.v1.Ban
+	(*InvitedPerson)(nil),             // 75: kith.v1.InvitedPerson
+	(*Invitation)(nil),                // 76: kith.v1.Invitation
+	(*Adder)(nil),                     // 77: kith.v1.Adder
+	(*GroupRations)(nil),              // 78: kith.v1.GroupRations
+	(*Permissions)(nil),               // 79: kith.v1.Permissions
+	(JoinRule)(0),                     // 80: kith.v1.JoinRule
+	(Role)(0),                         // 81: kith.v1.Role
+	(Conversation_Type)(0),            // 82: kith.v1.Conversation.Type
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	75, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	76, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	75, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	76, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	77, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	78, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	79, // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	80, // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	79, // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	80, // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	81, // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	82, // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
 	6,  // 6: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	77, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	72, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	81, // 7: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	76, // 8: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	35, // 9: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	77, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	75, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	76, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	77, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	75, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	76, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	72, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	81, // 10: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	79, // 11: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	80, // 12: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	81, // 13: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	79, // 14: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	80, // 15: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	76, // 16: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,  // 17: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,  // 18: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,  // 19: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -4296,38 +4477,42 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	52, // 42: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
 	54, // 43: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
 	56, // 44: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
-	58, // 45: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,  // 46: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,  // 47: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,  // 48: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	8,  // 49: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	10, // 50: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	28, // 51: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	12, // 52: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	14, // 53: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	16, // 54: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	18, // 55: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	30, // 56: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	32, // 57: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	34, // 58: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	37, // 59: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	39, // 60: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	41, // 61: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	43, // 62: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	45, // 63: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	20, // 64: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	47, // 65: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
-	49, // 66: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
-	22, // 67: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	24, // 68: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	26, // 69: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	51, // 70: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	53, // 71: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	55, // 72: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	57, // 73: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
-	59, // 74: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	46, // [46:75] is the sub-list for method output_type
-	17, // [17:46] is the sub-list for method input_type
+	58, // 45: kith.v1.Groups.TakeOut:input_type -> kith.v1.TakeOutRequest
+	60, // 46: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	62, // 47: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,  // 48: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,  // 49: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,  // 50: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	8,  // 51: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	10, // 52: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	28, // 53: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	12, // 54: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	14, // 55: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	16, // 56: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	18, // 57: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	30, // 58: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	32, // 59: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	34, // 60: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	37, // 61: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	39, // 62: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	41, // 63: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	43, // 64: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	45, // 65: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	20, // 66: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	47, // 67: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
+	49, // 68: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
+	22, // 69: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	24, // 70: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	26, // 71: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	51, // 72: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	53, // 73: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	55, // 74: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	57, // 75: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
+	59, // 76: kith.v1.Groups.TakeOut:output_type -> kith.v1.TakeOutResponse
+	61, // 77: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	63, // 78: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	48, // [48:79] is the sub-list for method output_type
+	17, // [17:48] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -4347,7 +4532,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,12 +21,216 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type TribeRecord_What int32
+
+const (
+	TribeRecord_WHAT_UNSPECIFIED TribeRecord_What = 0
+	TribeRecord_FOUNDED          TribeRecord_What = 1
+	TribeRecord_JOINED           TribeRecord_What = 2 // The tribe was open.
+	TribeRecord_ADDED            TribeRecord_What = 3
+	TribeRecord_INVITED          TribeRecord_What = 4 // They have accepted an invitation.
+	TribeRecord_LINKED           TribeRecord_What = 5 // They have used a link.
+	TribeRecord_APPROVED         TribeRecord_What = 6 // They have asked to join.
+	TribeRecord_LEFT             TribeRecord_What = 7
+	TribeRecord_REMOVED          TribeRecord_What = 8
+)
+
+// Enum value maps for TribeRecord_What.
+var (
+	TribeRecord_What_name = map[int32]string{
+		0: "WHAT_UNSPECIFIED",
+		1: "FOUNDED",
+		2: "JOINED",
+		3: "ADDED",
+		4: "INVITED",
+		5: "LINKED",
+		6: "APPROVED",
+		7: "LEFT",
+		8: "REMOVED",
+	}
+	TribeRecord_What_value = map[string]int32{
+		"WHAT_UNSPECIFIED": 0,
+		"FOUNDED":          1,
+		"JOINED":           2,
+		"ADDED":            3,
+		"INVITED":          4,
+		"LINKED":           5,
+		"APPROVED":         6,
+		"LEFT":             7,
+		"REMOVED":          8,
+	}
+)
+
+func (x TribeRecord_What) Enum() *TribeRecord_What {
+	p := new(TribeRecord_What)
+	*p = x
+	return p
+}
+
+func (x TribeRecord_What) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TribeRecord_What) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_tribes_tribes_proto_enumTypes[0].Descriptor()
+}
+
+func (TribeRecord_What) Type() protoreflect.EnumType {
+	return &file_actors_feature_tribes_tribes_proto_enumTypes[0]
+}
+
+func (x TribeRecord_What) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TribeRecord_What.Descriptor instead.
+func (TribeRecord_What) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84, 0}
+}
+
+type ReportCase_Kind int32
+
+const (
+	ReportCase_KIND_UNSPECIFIED ReportCase_Kind = 0
+	ReportCase_POST             ReportCase_Kind = 1
+	ReportCase_COMMENT          ReportCase_Kind = 2
+	ReportCase_MESSAGE          ReportCase_Kind = 3 // In a group of the tribe.
+	ReportCase_PERSON           ReportCase_Kind = 4
+)
+
+// Enum value maps for ReportCase_Kind.
+var (
+	ReportCase_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "POST",
+		2: "COMMENT",
+		3: "MESSAGE",
+		4: "PERSON",
+	}
+	ReportCase_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"POST":             1,
+		"COMMENT":          2,
+		"MESSAGE":          3,
+		"PERSON":           4,
+	}
+)
+
+func (x ReportCase_Kind) Enum() *ReportCase_Kind {
+	p := new(ReportCase_Kind)
+	*p = x
+	return p
+}
+
+func (x ReportCase_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReportCase_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_tribes_tribes_proto_enumTypes[1].Descriptor()
+}
+
+func (ReportCase_Kind) Type() protoreflect.EnumType {
+	return &file_actors_feature_tribes_tribes_proto_enumTypes[1]
+}
+
+func (x ReportCase_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReportCase_Kind.Descriptor instead.
+func (ReportCase_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88, 0}
+}
+
+type CaseReport_Reason int32
+
+const (
+	CaseReport_REASON_UNSPECIFIED CaseReport_Reason = 0
+	CaseReport_SPAM               CaseReport_Reason = 1
+	CaseReport_HARASSMENT         CaseReport_Reason = 2
+	CaseReport_HATE               CaseReport_Reason = 3
+	CaseReport_VIOLENCE           CaseReport_Reason = 4
+	CaseReport_SEXUAL             CaseReport_Reason = 5
+	CaseReport_CHILD_SAFETY       CaseReport_Reason = 6
+	CaseReport_ILLEGAL            CaseReport_Reason = 7
+	CaseReport_PRIVACY            CaseReport_Reason = 8
+	CaseReport_RULES              CaseReport_Reason = 9 // Against the rules of the tribe.
+	CaseReport_OTHER              CaseReport_Reason = 10
+)
+
+// Enum value maps for CaseReport_Reason.
+var (
+	CaseReport_Reason_name = map[int32]string{
+		0:  "REASON_UNSPECIFIED",
+		1:  "SPAM",
+		2:  "HARASSMENT",
+		3:  "HATE",
+		4:  "VIOLENCE",
+		5:  "SEXUAL",
+		6:  "CHILD_SAFETY",
+		7:  "ILLEGAL",
+		8:  "PRIVACY",
+		9:  "RULES",
+		10: "OTHER",
+	}
+	CaseReport_Reason_value = map[string]int32{
+		"REASON_UNSPECIFIED": 0,
+		"SPAM":               1,
+		"HARASSMENT":         2,
+		"HATE":               3,
+		"VIOLENCE":           4,
+		"SEXUAL":             5,
+		"CHILD_SAFETY":       6,
+		"ILLEGAL":            7,
+		"PRIVACY":            8,
+		"RULES":              9,
+		"OTHER":              10,
+	}
+)
+
+func (x CaseReport_Reason) Enum() *CaseReport_Reason {
+	p := new(CaseReport_Reason)
+	*p = x
+	return p
+}
+
+func (x CaseReport_Reason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CaseReport_Reason) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_tribes_tribes_proto_enumTypes[2].Descriptor()
+}
+
+func (CaseReport_Reason) Type() protoreflect.EnumType {
+	return &file_actors_feature_tribes_tribes_proto_enumTypes[2]
+}
+
+func (x CaseReport_Reason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CaseReport_Reason.Descriptor instead.
+func (CaseReport_Reason) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90, 0}
+}
+
 // CreateTribeRequest must have a request_id: the id of the tribe is computed from it.
 type CreateTribeRequest struct {
-	state         protoimpl.MessageState  `protogen:"open.v1"`
-	RequestId     string                  `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name          string                  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Visibility    Conversation_Visibility `protobuf:"varint,3,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`
+	state       protoimpl.MessageState  `protogen:"open.v1"`
+	RequestId   string                  `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name        string                  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                                   // 2 to 100 characters.
+	Visibility  Conversation_Visibility `protobuf:"varint,3,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // The default is HIDDEN.
+	Description string                  `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                                     // Up to 1,000 characters.
+	Rules       string                  `protobuf:"bytes,5,opt,name=rules,proto3" json:"rules,omitempty"`                                                 // Up to 4,000 characters.
+	Tags        []string                `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`                                                   // Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case.
+	Cover       string                  `protobuf:"bytes,7,opt,name=cover,proto3" json:"cover,omitempty"`                                                 // Ref of a picture that the caller has uploaded.
+	Home        string                  `protobuf:"bytes,8,opt,name=home,proto3" json:"home,omitempty"`                                                   // An H3 cell of resolution 6, in hexadecimal digits.
+	Question    string                  `protobuf:"bytes,9,opt,name=question,proto3" json:"question,omitempty"`                                           // For those who ask to join. Up to 300 characters.
+	// A hidden tribe is always INVITED. The default of a public one is OPEN, and a listed one takes requests.
+	JoinRule      JoinRule     `protobuf:"varint,10,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Permissions   *Permissions `protobuf:"bytes,11,opt,name=permissions,proto3" json:"permissions,omitempty"` // `send` says who may post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -82,6 +286,62 @@ func (x *CreateTribeRequest) GetVisibility() Conversation_Visibility {
 	return Conversation_VISIBILITY_UNSPECIFIED
 }
 
+func (x *CreateTribeRequest) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *CreateTribeRequest) GetRules() string {
+	if x != nil {
+		return x.Rules
+	}
+	return ""
+}
+
+func (x *CreateTribeRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *CreateTribeRequest) GetCover() string {
+	if x != nil {
+		return x.Cover
+	}
+	return ""
+}
+
+func (x *CreateTribeRequest) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *CreateTribeRequest) GetQuestion() string {
+	if x != nil {
+		return x.Question
+	}
+	return ""
+}
+
+func (x *CreateTribeRequest) GetJoinRule() JoinRule {
+	if x != nil {
+		return x.JoinRule
+	}
+	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+func (x *CreateTribeRequest) GetPermissions() *Permissions {
+	if x != nil {
+		return x.Permissions
+	}
+	return nil
+}
+
 type CreateTribeResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -126,6 +386,1421 @@ func (x *CreateTribeResponse) GetConversationId() uint64 {
 	return 0
 }
 
+type GetTribeRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // As in Groups.Get.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *GetTribeRequest) Reset() {
+	*x = GetTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTribeRequest) ProtoMessage() {}
+
+func (x *GetTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTribeRequest.ProtoReflect.Descriptor instead.
+func (*GetTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *GetTribeRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *GetTribeRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+type GetTribeResponse struct {
+	state          protoimpl.MessageState  `protogen:"open.v1"`
+	ConversationId uint64                  `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Name           string                  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Description    string                  `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
+	Rules          string                  `protobuf:"bytes,4,opt,name=rules,proto3" json:"rules,omitempty"`
+	Tags           []string                `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`
+	Cover          *Image                  `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"` // Fetch it with the conversation_id of the tribe, and without a seq.
+	Home           string                  `protobuf:"bytes,7,opt,name=home,proto3" json:"home,omitempty"`
+	Question       string                  `protobuf:"bytes,8,opt,name=question,proto3" json:"question,omitempty"`
+	Visibility     Conversation_Visibility `protobuf:"varint,9,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`
+	JoinRule       JoinRule                `protobuf:"varint,10,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Members        uint32                  `protobuf:"varint,11,opt,name=members,proto3" json:"members,omitempty"`
+	CreatedAt      int64                   `protobuf:"varint,12,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
+	EndsAt         int64                   `protobuf:"varint,13,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // It was dissolved, and ends for good at this time, in Unix milliseconds; 0: it was not.
+	Banned         bool                    `protobuf:"varint,14,opt,name=banned,proto3" json:"banned,omitempty"`                        // The caller cannot join.
+	// The rest is only for members.
+	Role          Role         `protobuf:"varint,15,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: the caller is not a member.
+	Rights        []Right_Kind `protobuf:"varint,16,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // What the caller may do now.
+	Permissions   *Permissions `protobuf:"bytes,17,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	Large         bool         `protobuf:"varint,18,opt,name=large,proto3" json:"large,omitempty"`                       // As in Groups.Get.
+	NameLost      bool         `protobuf:"varint,19,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"` // The tribe is hidden because another one took a name like its own at the same moment.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTribeResponse) Reset() {
+	*x = GetTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTribeResponse) ProtoMessage() {}
+
+func (x *GetTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTribeResponse.ProtoReflect.Descriptor instead.
+func (*GetTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *GetTribeResponse) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *GetTribeResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *GetTribeResponse) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *GetTribeResponse) GetRules() string {
+	if x != nil {
+		return x.Rules
+	}
+	return ""
+}
+
+func (x *GetTribeResponse) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *GetTribeResponse) GetCover() *Image {
+	if x != nil {
+		return x.Cover
+	}
+	return nil
+}
+
+func (x *GetTribeResponse) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *GetTribeResponse) GetQuestion() string {
+	if x != nil {
+		return x.Question
+	}
+	return ""
+}
+
+func (x *GetTribeResponse) GetVisibility() Conversation_Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return Conversation_VISIBILITY_UNSPECIFIED
+}
+
+func (x *GetTribeResponse) GetJoinRule() JoinRule {
+	if x != nil {
+		return x.JoinRule
+	}
+	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+func (x *GetTribeResponse) GetMembers() uint32 {
+	if x != nil {
+		return x.Members
+	}
+	return 0
+}
+
+func (x *GetTribeResponse) GetCreatedAt() int64 {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return 0
+}
+
+func (x *GetTribeResponse) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+func (x *GetTribeResponse) GetBanned() bool {
+	if x != nil {
+		return x.Banned
+	}
+	return false
+}
+
+func (x *GetTribeResponse) GetRole() Role {
+	if x != nil {
+		return x.Role
+	}
+	return Role_ROLE_UNSPECIFIED
+}
+
+func (x *GetTribeResponse) GetRights() []Right_Kind {
+	if x != nil {
+		return x.Rights
+	}
+	return nil
+}
+
+func (x *GetTribeResponse) GetPermissions() *Permissions {
+	if x != nil {
+		return x.Permissions
+	}
+	return nil
+}
+
+func (x *GetTribeResponse) GetLarge() bool {
+	if x != nil {
+		return x.Large
+	}
+	return false
+}
+
+func (x *GetTribeResponse) GetNameLost() bool {
+	if x != nil {
+		return x.NameLost
+	}
+	return false
+}
+
+type ListTribesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTribesRequest) Reset() {
+	*x = ListTribesRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTribesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTribesRequest) ProtoMessage() {}
+
+func (x *ListTribesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTribesRequest.ProtoReflect.Descriptor instead.
+func (*ListTribesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ListTribesRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListTribesRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// ListTribesResponse lists tribes in the order of their ids.
+type ListTribesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tribes        []*TribeCard           `protobuf:"bytes,1,rep,name=tribes,proto3" json:"tribes,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTribesResponse) Reset() {
+	*x = ListTribesResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTribesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTribesResponse) ProtoMessage() {}
+
+func (x *ListTribesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTribesResponse.ProtoReflect.Descriptor instead.
+func (*ListTribesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListTribesResponse) GetTribes() []*TribeCard {
+	if x != nil {
+		return x.Tribes
+	}
+	return nil
+}
+
+func (x *ListTribesResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+// A TribeCard has some fields of GetTribeResponse.
+type TribeCard struct {
+	state          protoimpl.MessageState  `protogen:"open.v1"`
+	ConversationId uint64                  `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Name           string                  `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Cover          *Image                  `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"`
+	Visibility     Conversation_Visibility `protobuf:"varint,4,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`
+	Members        uint32                  `protobuf:"varint,5,opt,name=members,proto3" json:"members,omitempty"`
+	Role           Role                    `protobuf:"varint,6,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
+	EndsAt         int64                   `protobuf:"varint,7,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeCard) Reset() {
+	*x = TribeCard{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeCard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeCard) ProtoMessage() {}
+
+func (x *TribeCard) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeCard.ProtoReflect.Descriptor instead.
+func (*TribeCard) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *TribeCard) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *TribeCard) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TribeCard) GetCover() *Image {
+	if x != nil {
+		return x.Cover
+	}
+	return nil
+}
+
+func (x *TribeCard) GetVisibility() Conversation_Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return Conversation_VISIBILITY_UNSPECIFIED
+}
+
+func (x *TribeCard) GetMembers() uint32 {
+	if x != nil {
+		return x.Members
+	}
+	return 0
+}
+
+func (x *TribeCard) GetRole() Role {
+	if x != nil {
+		return x.Role
+	}
+	return Role_ROLE_UNSPECIFIED
+}
+
+func (x *TribeCard) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+// ChangeTribeRequest has the fields of CreateTribeRequest. An empty text removes what was there. If the visibility
+// changes and there is no join_rule, the tribe gets the default one.
+type ChangeTribeRequest struct {
+	state          protoimpl.MessageState  `protogen:"open.v1"`
+	ConversationId uint64                  `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                  `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name           *string                 `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	Description    *string                 `protobuf:"bytes,4,opt,name=description,proto3,oneof" json:"description,omitempty"`
+	Rules          *string                 `protobuf:"bytes,5,opt,name=rules,proto3,oneof" json:"rules,omitempty"`
+	Tags           *TribeTags              `protobuf:"bytes,6,opt,name=tags,proto3" json:"tags,omitempty"`
+	Cover          *string                 `protobuf:"bytes,7,opt,name=cover,proto3,oneof" json:"cover,omitempty"`
+	Home           *string                 `protobuf:"bytes,8,opt,name=home,proto3,oneof" json:"home,omitempty"`
+	Question       *string                 `protobuf:"bytes,9,opt,name=question,proto3,oneof" json:"question,omitempty"`
+	Visibility     Conversation_Visibility `protobuf:"varint,10,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`
+	JoinRule       JoinRule                `protobuf:"varint,11,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Permissions    *Permissions            `protobuf:"bytes,12,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ChangeTribeRequest) Reset() {
+	*x = ChangeTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTribeRequest) ProtoMessage() {}
+
+func (x *ChangeTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTribeRequest.ProtoReflect.Descriptor instead.
+func (*ChangeTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ChangeTribeRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ChangeTribeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetDescription() string {
+	if x != nil && x.Description != nil {
+		return *x.Description
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetRules() string {
+	if x != nil && x.Rules != nil {
+		return *x.Rules
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetTags() *TribeTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *ChangeTribeRequest) GetCover() string {
+	if x != nil && x.Cover != nil {
+		return *x.Cover
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetHome() string {
+	if x != nil && x.Home != nil {
+		return *x.Home
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetQuestion() string {
+	if x != nil && x.Question != nil {
+		return *x.Question
+	}
+	return ""
+}
+
+func (x *ChangeTribeRequest) GetVisibility() Conversation_Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return Conversation_VISIBILITY_UNSPECIFIED
+}
+
+func (x *ChangeTribeRequest) GetJoinRule() JoinRule {
+	if x != nil {
+		return x.JoinRule
+	}
+	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+func (x *ChangeTribeRequest) GetPermissions() *Permissions {
+	if x != nil {
+		return x.Permissions
+	}
+	return nil
+}
+
+type TribeTags struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeTags) Reset() {
+	*x = TribeTags{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeTags) ProtoMessage() {}
+
+func (x *TribeTags) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeTags.ProtoReflect.Descriptor instead.
+func (*TribeTags) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TribeTags) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+type ChangeTribeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeTribeResponse) Reset() {
+	*x = ChangeTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTribeResponse) ProtoMessage() {}
+
+func (x *ChangeTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTribeResponse.ProtoReflect.Descriptor instead.
+func (*ChangeTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{9}
+}
+
+type DissolveTribeRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DissolveTribeRequest) Reset() {
+	*x = DissolveTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DissolveTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DissolveTribeRequest) ProtoMessage() {}
+
+func (x *DissolveTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DissolveTribeRequest.ProtoReflect.Descriptor instead.
+func (*DissolveTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *DissolveTribeRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *DissolveTribeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+type DissolveTribeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DissolveTribeResponse) Reset() {
+	*x = DissolveTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DissolveTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DissolveTribeResponse) ProtoMessage() {}
+
+func (x *DissolveTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DissolveTribeResponse.ProtoReflect.Descriptor instead.
+func (*DissolveTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *DissolveTribeResponse) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+type RestoreTribeRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RestoreTribeRequest) Reset() {
+	*x = RestoreTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTribeRequest) ProtoMessage() {}
+
+func (x *RestoreTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTribeRequest.ProtoReflect.Descriptor instead.
+func (*RestoreTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RestoreTribeRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *RestoreTribeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+type RestoreTribeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreTribeResponse) Reset() {
+	*x = RestoreTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTribeResponse) ProtoMessage() {}
+
+func (x *RestoreTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTribeResponse.ProtoReflect.Descriptor instead.
+func (*RestoreTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{13}
+}
+
+type TribeRecordsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Only the records of this person; empty: of everybody.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`               // From the previous page; empty: the first.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeRecordsRequest) Reset() {
+	*x = TribeRecordsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordsRequest) ProtoMessage() {}
+
+func (x *TribeRecordsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordsRequest.ProtoReflect.Descriptor instead.
+func (*TribeRecordsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TribeRecordsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *TribeRecordsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *TribeRecordsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *TribeRecordsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type TribeRecordsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []*TribeRecordItem     `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecordsResponse) Reset() {
+	*x = TribeRecordsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordsResponse) ProtoMessage() {}
+
+func (x *TribeRecordsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordsResponse.ProtoReflect.Descriptor instead.
+func (*TribeRecordsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TribeRecordsResponse) GetRecords() []*TribeRecordItem {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *TribeRecordsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type TribeRecordItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	What          TribeRecord_What       `protobuf:"varint,2,opt,name=what,proto3,enum=kith.v1.TribeRecord_What" json:"what,omitempty"`
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // Who has added, approved or removed them, or made the invitation or the link. Empty: nobody, or they were erased.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecordItem) Reset() {
+	*x = TribeRecordItem{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordItem) ProtoMessage() {}
+
+func (x *TribeRecordItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordItem.ProtoReflect.Descriptor instead.
+func (*TribeRecordItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *TribeRecordItem) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *TribeRecordItem) GetWhat() TribeRecord_What {
+	if x != nil {
+		return x.What
+	}
+	return TribeRecord_WHAT_UNSPECIFIED
+}
+
+func (x *TribeRecordItem) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *TribeRecordItem) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+// CreateTribeGroupRequest must have a request_id: the id of the group is computed from it.
+type CreateTribeGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Announcement  string                 `protobuf:"bytes,4,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	JoinRule      JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is OPEN: to all members of the tribe.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateTribeGroupRequest) Reset() {
+	*x = CreateTribeGroupRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateTribeGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateTribeGroupRequest) ProtoMessage() {}
+
+func (x *CreateTribeGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*CreateTribeGroupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *CreateTribeGroupRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CreateTribeGroupRequest) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
+	}
+	return 0
+}
+
+func (x *CreateTribeGroupRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CreateTribeGroupRequest) GetAnnouncement() string {
+	if x != nil {
+		return x.Announcement
+	}
+	return ""
+}
+
+func (x *CreateTribeGroupRequest) GetJoinRule() JoinRule {
+	if x != nil {
+		return x.JoinRule
+	}
+	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+type CreateTribeGroupResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CreateTribeGroupResponse) Reset() {
+	*x = CreateTribeGroupResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateTribeGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateTribeGroupResponse) ProtoMessage() {}
+
+func (x *CreateTribeGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*CreateTribeGroupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *CreateTribeGroupResponse) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type TribeGroupsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeGroupsRequest) Reset() {
+	*x = TribeGroupsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroupsRequest) ProtoMessage() {}
+
+func (x *TribeGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroupsRequest.ProtoReflect.Descriptor instead.
+func (*TribeGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *TribeGroupsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+// TribeGroupsResponse lists groups in the order of their ids.
+type TribeGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*TribeGroupCard      `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeGroupsResponse) Reset() {
+	*x = TribeGroupsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroupsResponse) ProtoMessage() {}
+
+func (x *TribeGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroupsResponse.ProtoReflect.Descriptor instead.
+func (*TribeGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *TribeGroupsResponse) GetGroups() []*TribeGroupCard {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type TribeGroupCard struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Members        uint32                 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"`
+	JoinRule       JoinRule               `protobuf:"varint,4,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the caller in the group; absent: they are not in it.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeGroupCard) Reset() {
+	*x = TribeGroupCard{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroupCard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroupCard) ProtoMessage() {}
+
+func (x *TribeGroupCard) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroupCard.ProtoReflect.Descriptor instead.
+func (*TribeGroupCard) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *TribeGroupCard) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *TribeGroupCard) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TribeGroupCard) GetMembers() uint32 {
+	if x != nil {
+		return x.Members
+	}
+	return 0
+}
+
+func (x *TribeGroupCard) GetJoinRule() JoinRule {
+	if x != nil {
+		return x.JoinRule
+	}
+	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+func (x *TribeGroupCard) GetRole() Role {
+	if x != nil {
+		return x.Role
+	}
+	return Role_ROLE_UNSPECIFIED
+}
+
+type RemoveTribeGroupRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	GroupId        uint64                 `protobuf:"varint,3,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Dissolve       bool                   `protobuf:"varint,4,opt,name=dissolve,proto3" json:"dissolve,omitempty"` // false: it goes on as an ordinary group, for invited people only.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RemoveTribeGroupRequest) Reset() {
+	*x = RemoveTribeGroupRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveTribeGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveTribeGroupRequest) ProtoMessage() {}
+
+func (x *RemoveTribeGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*RemoveTribeGroupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *RemoveTribeGroupRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *RemoveTribeGroupRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *RemoveTribeGroupRequest) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
+func (x *RemoveTribeGroupRequest) GetDissolve() bool {
+	if x != nil {
+		return x.Dissolve
+	}
+	return false
+}
+
+type RemoveTribeGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveTribeGroupResponse) Reset() {
+	*x = RemoveTribeGroupResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveTribeGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveTribeGroupResponse) ProtoMessage() {}
+
+func (x *RemoveTribeGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*RemoveTribeGroupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{23}
+}
+
 type TribeStandingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -136,7 +1811,7 @@ type TribeStandingRequest struct {
 
 func (x *TribeStandingRequest) Reset() {
 	*x = TribeStandingRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -148,7 +1823,7 @@ func (x *TribeStandingRequest) String() string {
 func (*TribeStandingRequest) ProtoMessage() {}
 
 func (x *TribeStandingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[2]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -161,7 +1836,7 @@ func (x *TribeStandingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeStandingRequest.ProtoReflect.Descriptor instead.
 func (*TribeStandingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TribeStandingRequest) GetConversationId() uint64 {
@@ -188,7 +1863,7 @@ type TribeStandingResponse struct {
 
 func (x *TribeStandingResponse) Reset() {
 	*x = TribeStandingResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -200,7 +1875,7 @@ func (x *TribeStandingResponse) String() string {
 func (*TribeStandingResponse) ProtoMessage() {}
 
 func (x *TribeStandingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[3]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -213,7 +1888,7 @@ func (x *TribeStandingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeStandingResponse.ProtoReflect.Descriptor instead.
 func (*TribeStandingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TribeStandingResponse) GetRole() Role {
@@ -230,6 +1905,2160 @@ func (x *TribeStandingResponse) GetDenied() []Right_Kind {
 	return nil
 }
 
+type TribeAdmitsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Shuts          uint64                 `protobuf:"varint,3,opt,name=shuts,proto3" json:"shuts,omitempty"`       // Only makes it another question: see TribeShuts.
+	Founding       bool                   `protobuf:"varint,4,opt,name=founding,proto3" json:"founding,omitempty"` // Refuse if the caller may not create another group.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeAdmitsRequest) Reset() {
+	*x = TribeAdmitsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeAdmitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeAdmitsRequest) ProtoMessage() {}
+
+func (x *TribeAdmitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeAdmitsRequest.ProtoReflect.Descriptor instead.
+func (*TribeAdmitsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *TribeAdmitsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *TribeAdmitsRequest) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *TribeAdmitsRequest) GetShuts() uint64 {
+	if x != nil {
+		return x.Shuts
+	}
+	return 0
+}
+
+func (x *TribeAdmitsRequest) GetFounding() bool {
+	if x != nil {
+		return x.Founding
+	}
+	return false
+}
+
+type TribeAdmitsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Outsiders     []string               `protobuf:"bytes,1,rep,name=outsiders,proto3" json:"outsiders,omitempty"`
+	Frozen        bool                   `protobuf:"varint,2,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeAdmitsResponse) Reset() {
+	*x = TribeAdmitsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeAdmitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeAdmitsResponse) ProtoMessage() {}
+
+func (x *TribeAdmitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeAdmitsResponse.ProtoReflect.Descriptor instead.
+func (*TribeAdmitsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *TribeAdmitsResponse) GetOutsiders() []string {
+	if x != nil {
+		return x.Outsiders
+	}
+	return nil
+}
+
+func (x *TribeAdmitsResponse) GetFrozen() bool {
+	if x != nil {
+		return x.Frozen
+	}
+	return false
+}
+
+type TribeGroupCardRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeGroupCardRequest) Reset() {
+	*x = TribeGroupCardRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroupCardRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroupCardRequest) ProtoMessage() {}
+
+func (x *TribeGroupCardRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroupCardRequest.ProtoReflect.Descriptor instead.
+func (*TribeGroupCardRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *TribeGroupCardRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type AdoptTribeGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       uint64                 `protobuf:"varint,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdoptTribeGroupRequest) Reset() {
+	*x = AdoptTribeGroupRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdoptTribeGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdoptTribeGroupRequest) ProtoMessage() {}
+
+func (x *AdoptTribeGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdoptTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*AdoptTribeGroupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *AdoptTribeGroupRequest) GetGroupId() uint64 {
+	if x != nil {
+		return x.GroupId
+	}
+	return 0
+}
+
+func (x *AdoptTribeGroupRequest) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+type AdoptTribeGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdoptTribeGroupResponse) Reset() {
+	*x = AdoptTribeGroupResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdoptTribeGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdoptTribeGroupResponse) ProtoMessage() {}
+
+func (x *AdoptTribeGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdoptTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*AdoptTribeGroupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{30}
+}
+
+type ReviewTribeGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewTribeGroupRequest) Reset() {
+	*x = ReviewTribeGroupRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewTribeGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewTribeGroupRequest) ProtoMessage() {}
+
+func (x *ReviewTribeGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*ReviewTribeGroupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ReviewTribeGroupRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ReviewTribeGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewTribeGroupResponse) Reset() {
+	*x = ReviewTribeGroupResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewTribeGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewTribeGroupResponse) ProtoMessage() {}
+
+func (x *ReviewTribeGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*ReviewTribeGroupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{32}
+}
+
+type DetachTribeGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DetachTribeGroupRequest) Reset() {
+	*x = DetachTribeGroupRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DetachTribeGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DetachTribeGroupRequest) ProtoMessage() {}
+
+func (x *DetachTribeGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DetachTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*DetachTribeGroupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{33}
+}
+
+type DetachTribeGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DetachTribeGroupResponse) Reset() {
+	*x = DetachTribeGroupResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DetachTribeGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DetachTribeGroupResponse) ProtoMessage() {}
+
+func (x *DetachTribeGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DetachTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*DetachTribeGroupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{34}
+}
+
+type BelongsToTribeRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Owner          bool                   `protobuf:"varint,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	Fresh          bool                   `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"` // They have just founded or joined it.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *BelongsToTribeRequest) Reset() {
+	*x = BelongsToTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BelongsToTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BelongsToTribeRequest) ProtoMessage() {}
+
+func (x *BelongsToTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BelongsToTribeRequest.ProtoReflect.Descriptor instead.
+func (*BelongsToTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *BelongsToTribeRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *BelongsToTribeRequest) GetOwner() bool {
+	if x != nil {
+		return x.Owner
+	}
+	return false
+}
+
+func (x *BelongsToTribeRequest) GetFresh() bool {
+	if x != nil {
+		return x.Fresh
+	}
+	return false
+}
+
+type BelongsToTribeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BelongsToTribeResponse) Reset() {
+	*x = BelongsToTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BelongsToTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BelongsToTribeResponse) ProtoMessage() {}
+
+func (x *BelongsToTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BelongsToTribeResponse.ProtoReflect.Descriptor instead.
+func (*BelongsToTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{36}
+}
+
+type RoomForTribeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoomForTribeRequest) Reset() {
+	*x = RoomForTribeRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoomForTribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoomForTribeRequest) ProtoMessage() {}
+
+func (x *RoomForTribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoomForTribeRequest.ProtoReflect.Descriptor instead.
+func (*RoomForTribeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *RoomForTribeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type RoomForTribeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ToJoin        bool                   `protobuf:"varint,1,opt,name=to_join,json=toJoin,proto3" json:"to_join,omitempty"`
+	ToOwn         bool                   `protobuf:"varint,2,opt,name=to_own,json=toOwn,proto3" json:"to_own,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoomForTribeResponse) Reset() {
+	*x = RoomForTribeResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoomForTribeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoomForTribeResponse) ProtoMessage() {}
+
+func (x *RoomForTribeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoomForTribeResponse.ProtoReflect.Descriptor instead.
+func (*RoomForTribeResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *RoomForTribeResponse) GetToJoin() bool {
+	if x != nil {
+		return x.ToJoin
+	}
+	return false
+}
+
+func (x *RoomForTribeResponse) GetToOwn() bool {
+	if x != nil {
+		return x.ToOwn
+	}
+	return false
+}
+
+type TribeNameHolderRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeNameHolderRequest) Reset() {
+	*x = TribeNameHolderRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeNameHolderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeNameHolderRequest) ProtoMessage() {}
+
+func (x *TribeNameHolderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeNameHolderRequest.ProtoReflect.Descriptor instead.
+func (*TribeNameHolderRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *TribeNameHolderRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type TribeNameHolderResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeNameHolderResponse) Reset() {
+	*x = TribeNameHolderResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeNameHolderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeNameHolderResponse) ProtoMessage() {}
+
+func (x *TribeNameHolderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeNameHolderResponse.ProtoReflect.Descriptor instead.
+func (*TribeNameHolderResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *TribeNameHolderResponse) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type ClaimTribeNameRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // As in Tribe.claimed.
+	Ended          bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ClaimTribeNameRequest) Reset() {
+	*x = ClaimTribeNameRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimTribeNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimTribeNameRequest) ProtoMessage() {}
+
+func (x *ClaimTribeNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimTribeNameRequest.ProtoReflect.Descriptor instead.
+func (*ClaimTribeNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ClaimTribeNameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ClaimTribeNameRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ClaimTribeNameRequest) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+type ClaimTribeNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimTribeNameResponse) Reset() {
+	*x = ClaimTribeNameResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimTribeNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimTribeNameResponse) ProtoMessage() {}
+
+func (x *ClaimTribeNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimTribeNameResponse.ProtoReflect.Descriptor instead.
+func (*ClaimTribeNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{42}
+}
+
+type TribeNameLostRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeNameLostRequest) Reset() {
+	*x = TribeNameLostRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeNameLostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeNameLostRequest) ProtoMessage() {}
+
+func (x *TribeNameLostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeNameLostRequest.ProtoReflect.Descriptor instead.
+func (*TribeNameLostRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *TribeNameLostRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type TribeNameLostResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeNameLostResponse) Reset() {
+	*x = TribeNameLostResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeNameLostResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeNameLostResponse) ProtoMessage() {}
+
+func (x *TribeNameLostResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeNameLostResponse.ProtoReflect.Descriptor instead.
+func (*TribeNameLostResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{44}
+}
+
+type TribeGraceEndsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeGraceEndsRequest) Reset() {
+	*x = TribeGraceEndsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGraceEndsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGraceEndsRequest) ProtoMessage() {}
+
+func (x *TribeGraceEndsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGraceEndsRequest.ProtoReflect.Descriptor instead.
+func (*TribeGraceEndsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{45}
+}
+
+type TribeGraceEndsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeGraceEndsResponse) Reset() {
+	*x = TribeGraceEndsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGraceEndsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGraceEndsResponse) ProtoMessage() {}
+
+func (x *TribeGraceEndsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGraceEndsResponse.ProtoReflect.Descriptor instead.
+func (*TribeGraceEndsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{46}
+}
+
+type TribeRecordsEndRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecordsEndRequest) Reset() {
+	*x = TribeRecordsEndRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordsEndRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordsEndRequest) ProtoMessage() {}
+
+func (x *TribeRecordsEndRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordsEndRequest.ProtoReflect.Descriptor instead.
+func (*TribeRecordsEndRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *TribeRecordsEndRequest) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+type TribeRecordsEndResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecordsEndResponse) Reset() {
+	*x = TribeRecordsEndResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordsEndResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordsEndResponse) ProtoMessage() {}
+
+func (x *TribeRecordsEndResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordsEndResponse.ProtoReflect.Descriptor instead.
+func (*TribeRecordsEndResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{48}
+}
+
+type TribeShowsFileRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Ref            string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeShowsFileRequest) Reset() {
+	*x = TribeShowsFileRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeShowsFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeShowsFileRequest) ProtoMessage() {}
+
+func (x *TribeShowsFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeShowsFileRequest.ProtoReflect.Descriptor instead.
+func (*TribeShowsFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *TribeShowsFileRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *TribeShowsFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type TribeShowsFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeShowsFileResponse) Reset() {
+	*x = TribeShowsFileResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeShowsFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeShowsFileResponse) ProtoMessage() {}
+
+func (x *TribeShowsFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeShowsFileResponse.ProtoReflect.Descriptor instead.
+func (*TribeShowsFileResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *TribeShowsFileResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
+// SendReportRequest has either a seq or a user_id.
+type SendReportRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group that has the message; 0: it is a post.
+	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
+	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
+	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"` // Up to 1,024 characters. Moderators read it.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SendReportRequest) Reset() {
+	*x = SendReportRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendReportRequest) ProtoMessage() {}
+
+func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendReportRequest.ProtoReflect.Descriptor instead.
+func (*SendReportRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *SendReportRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SendReportRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SendReportRequest) GetPlaceId() uint64 {
+	if x != nil {
+		return x.PlaceId
+	}
+	return 0
+}
+
+func (x *SendReportRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *SendReportRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SendReportRequest) GetReason() CaseReport_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return CaseReport_REASON_UNSPECIFIED
+}
+
+func (x *SendReportRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+type SendReportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendReportResponse) Reset() {
+	*x = SendReportResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendReportResponse) ProtoMessage() {}
+
+func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendReportResponse.ProtoReflect.Descriptor instead.
+func (*SendReportResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{52}
+}
+
+type ListReportsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default and the maximum.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ListReportsRequest) Reset() {
+	*x = ListReportsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListReportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListReportsRequest) ProtoMessage() {}
+
+func (x *ListReportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListReportsRequest.ProtoReflect.Descriptor instead.
+func (*ListReportsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *ListReportsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ListReportsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListReportsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListReportsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cases         []*ReportCaseItem      `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Open          uint32                 `protobuf:"varint,3,opt,name=open,proto3" json:"open,omitempty"`    // The number of cases on all pages.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListReportsResponse) Reset() {
+	*x = ListReportsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListReportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListReportsResponse) ProtoMessage() {}
+
+func (x *ListReportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListReportsResponse.ProtoReflect.Descriptor instead.
+func (*ListReportsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ListReportsResponse) GetCases() []*ReportCaseItem {
+	if x != nil {
+		return x.Cases
+	}
+	return nil
+}
+
+func (x *ListReportsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListReportsResponse) GetOpen() uint32 {
+	if x != nil {
+		return x.Open
+	}
+	return 0
+}
+
+type ReportCaseItem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	About *ReportCase            `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
+	// As it was when it was first reported. Fetch its files with the conversation_id of the tribe, and without a seq.
+	Content       *Content      `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
+	Reports       []*CaseReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"` // Up to 10.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportCaseItem) Reset() {
+	*x = ReportCaseItem{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportCaseItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportCaseItem) ProtoMessage() {}
+
+func (x *ReportCaseItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportCaseItem.ProtoReflect.Descriptor instead.
+func (*ReportCaseItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *ReportCaseItem) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ReportCaseItem) GetAbout() *ReportCase {
+	if x != nil {
+		return x.About
+	}
+	return nil
+}
+
+func (x *ReportCaseItem) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *ReportCaseItem) GetReports() []*CaseReport {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
+type DecideReportRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	CaseId         uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"` // Delete the content for everybody. false: dismiss the case.
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`  // Needed for `remove`. The author reads it. Up to 500 characters.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DecideReportRequest) Reset() {
+	*x = DecideReportRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DecideReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DecideReportRequest) ProtoMessage() {}
+
+func (x *DecideReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DecideReportRequest.ProtoReflect.Descriptor instead.
+func (*DecideReportRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *DecideReportRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *DecideReportRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *DecideReportRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *DecideReportRequest) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
+}
+
+func (x *DecideReportRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type DecideReportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DecideReportResponse) Reset() {
+	*x = DecideReportResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DecideReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DecideReportResponse) ProtoMessage() {}
+
+func (x *DecideReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DecideReportResponse.ProtoReflect.Descriptor instead.
+func (*DecideReportResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
+}
+
+type RemovalNoticesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovalNoticesRequest) Reset() {
+	*x = RemovalNoticesRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovalNoticesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovalNoticesRequest) ProtoMessage() {}
+
+func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovalNoticesRequest.ProtoReflect.Descriptor instead.
+func (*RemovalNoticesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
+}
+
+type RemovalNoticesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notices       []*RemovalNotice       `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"` // At most 40 are kept.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovalNoticesResponse) Reset() {
+	*x = RemovalNoticesResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovalNoticesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovalNoticesResponse) ProtoMessage() {}
+
+func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovalNoticesResponse.ProtoReflect.Descriptor instead.
+func (*RemovalNoticesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *RemovalNoticesResponse) GetNotices() []*RemovalNotice {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+type QuoteReportedRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	TribeId        uint64                 `protobuf:"varint,3,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *QuoteReportedRequest) Reset() {
+	*x = QuoteReportedRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuoteReportedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuoteReportedRequest) ProtoMessage() {}
+
+func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuoteReportedRequest.ProtoReflect.Descriptor instead.
+func (*QuoteReportedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *QuoteReportedRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *QuoteReportedRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *QuoteReportedRequest) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
+	}
+	return 0
+}
+
+type QuoteReportedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	About         *ReportCase            `protobuf:"bytes,1,opt,name=about,proto3" json:"about,omitempty"`
+	Content       *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QuoteReportedResponse) Reset() {
+	*x = QuoteReportedResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuoteReportedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuoteReportedResponse) ProtoMessage() {}
+
+func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuoteReportedResponse.ProtoReflect.Descriptor instead.
+func (*QuoteReportedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *QuoteReportedResponse) GetAbout() *ReportCase {
+	if x != nil {
+		return x.About
+	}
+	return nil
+}
+
+func (x *QuoteReportedResponse) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+type MaySendReportRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Object        uint64                 `protobuf:"varint,1,opt,name=object,proto3" json:"object,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaySendReportRequest) Reset() {
+	*x = MaySendReportRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaySendReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaySendReportRequest) ProtoMessage() {}
+
+func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaySendReportRequest.ProtoReflect.Descriptor instead.
+func (*MaySendReportRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *MaySendReportRequest) GetObject() uint64 {
+	if x != nil {
+		return x.Object
+	}
+	return 0
+}
+
+type MaySendReportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Repeated      bool                   `protobuf:"varint,1,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	UsedUp        bool                   `protobuf:"varint,2,opt,name=used_up,json=usedUp,proto3" json:"used_up,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaySendReportResponse) Reset() {
+	*x = MaySendReportResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaySendReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaySendReportResponse) ProtoMessage() {}
+
+func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaySendReportResponse.ProtoReflect.Descriptor instead.
+func (*MaySendReportResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *MaySendReportResponse) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
+	}
+	return false
+}
+
+func (x *MaySendReportResponse) GetUsedUp() bool {
+	if x != nil {
+		return x.UsedUp
+	}
+	return false
+}
+
+type ReportSentRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Object        uint64                 `protobuf:"varint,1,opt,name=object,proto3" json:"object,omitempty"`
+	Report        *SentReport            `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportSentRequest) Reset() {
+	*x = ReportSentRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportSentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportSentRequest) ProtoMessage() {}
+
+func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportSentRequest.ProtoReflect.Descriptor instead.
+func (*ReportSentRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *ReportSentRequest) GetObject() uint64 {
+	if x != nil {
+		return x.Object
+	}
+	return 0
+}
+
+func (x *ReportSentRequest) GetReport() *SentReport {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+type ReportSentResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportSentResponse) Reset() {
+	*x = ReportSentResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportSentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportSentResponse) ProtoMessage() {}
+
+func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportSentResponse.ProtoReflect.Descriptor instead.
+func (*ReportSentResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
+}
+
+type RemoveReportedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveReportedRequest) Reset() {
+	*x = RemoveReportedRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveReportedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveReportedRequest) ProtoMessage() {}
+
+func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveReportedRequest.ProtoReflect.Descriptor instead.
+func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *RemoveReportedRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type RemoveReportedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveReportedResponse) Reset() {
+	*x = RemoveReportedResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveReportedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveReportedResponse) ProtoMessage() {}
+
+func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveReportedResponse.ProtoReflect.Descriptor instead.
+func (*RemoveReportedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
+}
+
+type NotifyRemovalRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notice        *RemovalNotice         `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotifyRemovalRequest) Reset() {
+	*x = NotifyRemovalRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotifyRemovalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotifyRemovalRequest) ProtoMessage() {}
+
+func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotifyRemovalRequest.ProtoReflect.Descriptor instead.
+func (*NotifyRemovalRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *NotifyRemovalRequest) GetNotice() *RemovalNotice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+type NotifyRemovalResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotifyRemovalResponse) Reset() {
+	*x = NotifyRemovalResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotifyRemovalResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotifyRemovalResponse) ProtoMessage() {}
+
+func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotifyRemovalResponse.ProtoReflect.Descriptor instead.
+func (*NotifyRemovalResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
+}
+
+type ReportLapsesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportLapsesRequest) Reset() {
+	*x = ReportLapsesRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportLapsesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportLapsesRequest) ProtoMessage() {}
+
+func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportLapsesRequest.ProtoReflect.Descriptor instead.
+func (*ReportLapsesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *ReportLapsesRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+type ReportLapsesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportLapsesResponse) Reset() {
+	*x = ReportLapsesResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportLapsesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportLapsesResponse) ProtoMessage() {}
+
+func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportLapsesResponse.ProtoReflect.Descriptor instead.
+func (*ReportLapsesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
+}
+
 // TribeFounded is the first event of a tribe.
 type TribeFounded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -240,7 +4069,7 @@ type TribeFounded struct {
 
 func (x *TribeFounded) Reset() {
 	*x = TribeFounded{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +4081,7 @@ func (x *TribeFounded) String() string {
 func (*TribeFounded) ProtoMessage() {}
 
 func (x *TribeFounded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[4]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +4094,7 @@ func (x *TribeFounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeFounded.ProtoReflect.Descriptor instead.
 func (*TribeFounded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TribeFounded) GetName() string {
@@ -275,32 +4104,1543 @@ func (x *TribeFounded) GetName() string {
 	return ""
 }
 
+// TribeChanged says that Tribes.Get returns something else now. A new name, join rule or permission also comes as GroupChanged.
+type TribeChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeChanged) Reset() {
+	*x = TribeChanged{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeChanged) ProtoMessage() {}
+
+func (x *TribeChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeChanged.ProtoReflect.Descriptor instead.
+func (*TribeChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
+}
+
+// TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end.
+type TribeDissolving struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeDissolving) Reset() {
+	*x = TribeDissolving{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeDissolving) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeDissolving) ProtoMessage() {}
+
+func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeDissolving.ProtoReflect.Descriptor instead.
+func (*TribeDissolving) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *TribeDissolving) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+// TribeRestored says that the owner has taken back the dissolution.
+type TribeRestored struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRestored) Reset() {
+	*x = TribeRestored{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRestored) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRestored) ProtoMessage() {}
+
+func (x *TribeRestored) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRestored.ProtoReflect.Descriptor instead.
+func (*TribeRestored) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
+}
+
+// TribeGroupsChanged says that the tribe has a group more or less.
+type TribeGroupsChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeGroupsChanged) Reset() {
+	*x = TribeGroupsChanged{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroupsChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroupsChanged) ProtoMessage() {}
+
+func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroupsChanged.ProtoReflect.Descriptor instead.
+func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
+}
+
+// GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now.
+type GroupDetached struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupDetached) Reset() {
+	*x = GroupDetached{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupDetached) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupDetached) ProtoMessage() {}
+
+func (x *GroupDetached) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupDetached.ProtoReflect.Descriptor instead.
+func (*GroupDetached) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
+}
+
+// ReportsChanged tells the moderators of a tribe that Reports.List returns something else now.
+type ReportsChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportsChanged) Reset() {
+	*x = ReportsChanged{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportsChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportsChanged) ProtoMessage() {}
+
+func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportsChanged.ProtoReflect.Descriptor instead.
+func (*ReportsChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
+}
+
+// ContentRemoved is in the log of a user: moderators have removed something of theirs.
+type ContentRemoved struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notice        *RemovalNotice         `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ContentRemoved) Reset() {
+	*x = ContentRemoved{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ContentRemoved) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ContentRemoved) ProtoMessage() {}
+
+func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ContentRemoved.ProtoReflect.Descriptor instead.
+func (*ContentRemoved) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *ContentRemoved) GetNotice() *RemovalNotice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+// A Tribe has what only a tribe has. Its name and its visibility are in Conversation.
+type Tribe struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Description   string                 `protobuf:"bytes,1,opt,name=description,proto3" json:"description,omitempty"`
+	Rules         string                 `protobuf:"bytes,2,opt,name=rules,proto3" json:"rules,omitempty"`
+	Tags          []string               `protobuf:"bytes,3,rep,name=tags,proto3" json:"tags,omitempty"`
+	Cover         *Image                 `protobuf:"bytes,4,opt,name=cover,proto3" json:"cover,omitempty"`
+	CoverBy       uint32                 `protobuf:"varint,5,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // Member number of the owner of that file.
+	Home          string                 `protobuf:"bytes,6,opt,name=home,proto3" json:"home,omitempty"`
+	Question      string                 `protobuf:"bytes,7,opt,name=question,proto3" json:"question,omitempty"`
+	Claimed       string                 `protobuf:"bytes,8,opt,name=claimed,proto3" json:"claimed,omitempty"` // Names the entity of the name that it has; empty: it is hidden.
+	NameLost      bool                   `protobuf:"varint,9,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"`
+	EndsAt        int64                  `protobuf:"varint,10,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tribe) Reset() {
+	*x = Tribe{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tribe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tribe) ProtoMessage() {}
+
+func (x *Tribe) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tribe.ProtoReflect.Descriptor instead.
+func (*Tribe) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *Tribe) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *Tribe) GetRules() string {
+	if x != nil {
+		return x.Rules
+	}
+	return ""
+}
+
+func (x *Tribe) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *Tribe) GetCover() *Image {
+	if x != nil {
+		return x.Cover
+	}
+	return nil
+}
+
+func (x *Tribe) GetCoverBy() uint32 {
+	if x != nil {
+		return x.CoverBy
+	}
+	return 0
+}
+
+func (x *Tribe) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *Tribe) GetQuestion() string {
+	if x != nil {
+		return x.Question
+	}
+	return ""
+}
+
+func (x *Tribe) GetClaimed() string {
+	if x != nil {
+		return x.Claimed
+	}
+	return ""
+}
+
+func (x *Tribe) GetNameLost() bool {
+	if x != nil {
+		return x.NameLost
+	}
+	return false
+}
+
+func (x *Tribe) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+// TribeCounts has the last numbers that a tribe has given out.
+type TribeCounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Record        uint64                 `protobuf:"varint,1,opt,name=record,proto3" json:"record,omitempty"`
+	CaseId        uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeCounts) Reset() {
+	*x = TribeCounts{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeCounts) ProtoMessage() {}
+
+func (x *TribeCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeCounts.ProtoReflect.Descriptor instead.
+func (*TribeCounts) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *TribeCounts) GetRecord() uint64 {
+	if x != nil {
+		return x.Record
+	}
+	return 0
+}
+
+func (x *TribeCounts) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+// A TribeName is the row of an entity that stands for all names that look alike.
+type TribeName struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TribeName) Reset() {
+	*x = TribeName{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeName) ProtoMessage() {}
+
+func (x *TribeName) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeName.ProtoReflect.Descriptor instead.
+func (*TribeName) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *TribeName) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+// An OwnTribe is a tribe that the user is in.
+type OwnTribe struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Owner         bool                   `protobuf:"varint,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnTribe) Reset() {
+	*x = OwnTribe{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnTribe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnTribe) ProtoMessage() {}
+
+func (x *OwnTribe) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnTribe.ProtoReflect.Descriptor instead.
+func (*OwnTribe) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *OwnTribe) GetOwner() bool {
+	if x != nil {
+		return x.Owner
+	}
+	return false
+}
+
+// A TribeRecord says that somebody has joined or left. The records of a person are deleted some time after they have last left.
+type TribeRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	What          TribeRecord_What       `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.TribeRecord_What" json:"what,omitempty"`
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	By            uint32                 `protobuf:"varint,3,opt,name=by,proto3" json:"by,omitempty"` // Member number.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecord) Reset() {
+	*x = TribeRecord{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecord) ProtoMessage() {}
+
+func (x *TribeRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecord.ProtoReflect.Descriptor instead.
+func (*TribeRecord) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *TribeRecord) GetWhat() TribeRecord_What {
+	if x != nil {
+		return x.What
+	}
+	return TribeRecord_WHAT_UNSPECIFIED
+}
+
+func (x *TribeRecord) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *TribeRecord) GetBy() uint32 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+// A TribeRecordPlace puts the records of all members in order.
+type TribeRecordPlace struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeRecordPlace) Reset() {
+	*x = TribeRecordPlace{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeRecordPlace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeRecordPlace) ProtoMessage() {}
+
+func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeRecordPlace.ProtoReflect.Descriptor instead.
+func (*TribeRecordPlace) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *TribeRecordPlace) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+// A TribeGroup is a group that belongs to this tribe.
+type TribeGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // Member number of its creator.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeGroup) Reset() {
+	*x = TribeGroup{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeGroup) ProtoMessage() {}
+
+func (x *TribeGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeGroup.ProtoReflect.Descriptor instead.
+func (*TribeGroup) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *TribeGroup) GetBy() uint32 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+// TribeShuts counts how often a group has heard that somebody has left its tribe. The count is part of each question whether
+// somebody may join, so an answer from before is not used.
+type TribeShuts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Count         uint64                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TribeShuts) Reset() {
+	*x = TribeShuts{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TribeShuts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TribeShuts) ProtoMessage() {}
+
+func (x *TribeShuts) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TribeShuts.ProtoReflect.Descriptor instead.
+func (*TribeShuts) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *TribeShuts) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+// A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter.
+type ReportCase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
+	PlaceId       uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group.
+	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Post          uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // Only of a comment: seq of its post.
+	Accused       string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // User id; empty: the author was erased before.
+	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Of the first report, in Unix milliseconds.
+	Reporters     uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
+	Refs          []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"` // The files that are kept for the case.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportCase) Reset() {
+	*x = ReportCase{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportCase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportCase) ProtoMessage() {}
+
+func (x *ReportCase) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportCase.ProtoReflect.Descriptor instead.
+func (*ReportCase) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *ReportCase) GetKind() ReportCase_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return ReportCase_KIND_UNSPECIFIED
+}
+
+func (x *ReportCase) GetPlaceId() uint64 {
+	if x != nil {
+		return x.PlaceId
+	}
+	return 0
+}
+
+func (x *ReportCase) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ReportCase) GetPost() uint64 {
+	if x != nil {
+		return x.Post
+	}
+	return 0
+}
+
+func (x *ReportCase) GetAccused() string {
+	if x != nil {
+		return x.Accused
+	}
+	return ""
+}
+
+func (x *ReportCase) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *ReportCase) GetReporters() uint32 {
+	if x != nil {
+		return x.Reporters
+	}
+	return 0
+}
+
+func (x *ReportCase) GetRefs() []string {
+	if x != nil {
+		return x.Refs
+	}
+	return nil
+}
+
+// A CaseCopy is the content of a case, as it was first reported.
+type CaseCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CaseCopy) Reset() {
+	*x = CaseCopy{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CaseCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CaseCopy) ProtoMessage() {}
+
+func (x *CaseCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CaseCopy.ProtoReflect.Descriptor instead.
+func (*CaseCopy) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *CaseCopy) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+// A CaseReport is what one person has said about an open case.
+type CaseReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        CaseReport_Reason      `protobuf:"varint,1,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CaseReport) Reset() {
+	*x = CaseReport{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CaseReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CaseReport) ProtoMessage() {}
+
+func (x *CaseReport) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CaseReport.ProtoReflect.Descriptor instead.
+func (*CaseReport) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *CaseReport) GetReason() CaseReport_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return CaseReport_REASON_UNSPECIFIED
+}
+
+func (x *CaseReport) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// A SentReport is a report of the user. Its key is a keyed hash of what they have reported.
+type SentReport struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                               // Unix milliseconds.
+	Reason         CaseReport_Reason      `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
+	Text           string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SentReport) Reset() {
+	*x = SentReport{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SentReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SentReport) ProtoMessage() {}
+
+func (x *SentReport) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SentReport.ProtoReflect.Descriptor instead.
+func (*SentReport) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *SentReport) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SentReport) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *SentReport) GetReason() CaseReport_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return CaseReport_REASON_UNSPECIFIED
+}
+
+func (x *SentReport) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// ReportRation has the time of a ration: see user.Ration.
+type ReportRation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportRation) Reset() {
+	*x = ReportRation{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportRation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportRation) ProtoMessage() {}
+
+func (x *ReportRation) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportRation.ProtoReflect.Descriptor instead.
+func (*ReportRation) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *ReportRation) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
+	}
+	return 0
+}
+
+// A RemovalNotice says that moderators have removed something of the user's.
+type RemovalNotice struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	Kind           ReportCase_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
+	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RemovalNotice) Reset() {
+	*x = RemovalNotice{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovalNotice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovalNotice) ProtoMessage() {}
+
+func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovalNotice.ProtoReflect.Descriptor instead.
+func (*RemovalNotice) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *RemovalNotice) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *RemovalNotice) GetKind() ReportCase_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return ReportCase_KIND_UNSPECIFIED
+}
+
+func (x *RemovalNotice) GetPlaceId() uint64 {
+	if x != nil {
+		return x.PlaceId
+	}
+	return 0
+}
+
+func (x *RemovalNotice) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *RemovalNotice) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RemovalNotice) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 var File_actors_feature_tribes_tribes_proto protoreflect.FileDescriptor
 
 const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/tribes/tribes.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x89\x01\n" +
+	"\"actors/feature/tribes/tribes.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x83\x03\n" +
 	"\x12CreateTribeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12@\n" +
 	"\n" +
 	"visibility\x18\x03 \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
-	"visibility\">\n" +
+	"visibility\x12 \n" +
+	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x14\n" +
+	"\x05rules\x18\x05 \x01(\tR\x05rules\x12\x12\n" +
+	"\x04tags\x18\x06 \x03(\tR\x04tags\x12\x14\n" +
+	"\x05cover\x18\a \x01(\tR\x05cover\x12\x12\n" +
+	"\x04home\x18\b \x01(\tR\x04home\x12\x1a\n" +
+	"\bquestion\x18\t \x01(\tR\bquestion\x12.\n" +
+	"\tjoin_rule\x18\n" +
+	" \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x126\n" +
+	"\vpermissions\x18\v \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\">\n" +
 	"\x13CreateTribeResponse\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"X\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"N\n" +
+	"\x0fGetTribeRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\x88\x05\n" +
+	"\x10GetTribeResponse\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x14\n" +
+	"\x05rules\x18\x04 \x01(\tR\x05rules\x12\x12\n" +
+	"\x04tags\x18\x05 \x03(\tR\x04tags\x12$\n" +
+	"\x05cover\x18\x06 \x01(\v2\x0e.kith.v1.ImageR\x05cover\x12\x12\n" +
+	"\x04home\x18\a \x01(\tR\x04home\x12\x1a\n" +
+	"\bquestion\x18\b \x01(\tR\bquestion\x12@\n" +
+	"\n" +
+	"visibility\x18\t \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
+	"visibility\x12.\n" +
+	"\tjoin_rule\x18\n" +
+	" \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x18\n" +
+	"\amembers\x18\v \x01(\rR\amembers\x12\x1d\n" +
+	"\n" +
+	"created_at\x18\f \x01(\x03R\tcreatedAt\x12\x17\n" +
+	"\aends_at\x18\r \x01(\x03R\x06endsAt\x12\x16\n" +
+	"\x06banned\x18\x0e \x01(\bR\x06banned\x12!\n" +
+	"\x04role\x18\x0f \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
+	"\x06rights\x18\x10 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x126\n" +
+	"\vpermissions\x18\x11 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12\x14\n" +
+	"\x05large\x18\x12 \x01(\bR\x05large\x12\x1b\n" +
+	"\tname_lost\x18\x13 \x01(\bR\bnameLost\"A\n" +
+	"\x11ListTribesRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"X\n" +
+	"\x12ListTribesResponse\x12*\n" +
+	"\x06tribes\x18\x01 \x03(\v2\x12.kith.v1.TribeCardR\x06tribes\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x86\x02\n" +
+	"\tTribeCard\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12$\n" +
+	"\x05cover\x18\x03 \x01(\v2\x0e.kith.v1.ImageR\x05cover\x12@\n" +
+	"\n" +
+	"visibility\x18\x04 \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
+	"visibility\x12\x18\n" +
+	"\amembers\x18\x05 \x01(\rR\amembers\x12!\n" +
+	"\x04role\x18\x06 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x17\n" +
+	"\aends_at\x18\a \x01(\x03R\x06endsAt\"\xa1\x04\n" +
+	"\x12ChangeTribeRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
+	"\x04name\x18\x03 \x01(\tH\x00R\x04name\x88\x01\x01\x12%\n" +
+	"\vdescription\x18\x04 \x01(\tH\x01R\vdescription\x88\x01\x01\x12\x19\n" +
+	"\x05rules\x18\x05 \x01(\tH\x02R\x05rules\x88\x01\x01\x12&\n" +
+	"\x04tags\x18\x06 \x01(\v2\x12.kith.v1.TribeTagsR\x04tags\x12\x19\n" +
+	"\x05cover\x18\a \x01(\tH\x03R\x05cover\x88\x01\x01\x12\x17\n" +
+	"\x04home\x18\b \x01(\tH\x04R\x04home\x88\x01\x01\x12\x1f\n" +
+	"\bquestion\x18\t \x01(\tH\x05R\bquestion\x88\x01\x01\x12@\n" +
+	"\n" +
+	"visibility\x18\n" +
+	" \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
+	"visibility\x12.\n" +
+	"\tjoin_rule\x18\v \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x126\n" +
+	"\vpermissions\x18\f \x01(\v2\x14.kith.v1.PermissionsR\vpermissionsB\a\n" +
+	"\x05_nameB\x0e\n" +
+	"\f_descriptionB\b\n" +
+	"\x06_rulesB\b\n" +
+	"\x06_coverB\a\n" +
+	"\x05_homeB\v\n" +
+	"\t_question\"\x1f\n" +
+	"\tTribeTags\x12\x12\n" +
+	"\x04tags\x18\x01 \x03(\tR\x04tags\"\x15\n" +
+	"\x13ChangeTribeResponse\"^\n" +
+	"\x14DissolveTribeRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\"0\n" +
+	"\x15DissolveTribeResponse\x12\x17\n" +
+	"\aends_at\x18\x01 \x01(\x03R\x06endsAt\"]\n" +
+	"\x13RestoreTribeRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\"\x16\n" +
+	"\x14RestoreTribeResponse\"\x85\x01\n" +
+	"\x13TribeRecordsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"b\n" +
+	"\x14TribeRecordsResponse\x122\n" +
+	"\arecords\x18\x01 \x03(\v2\x18.kith.v1.TribeRecordItemR\arecords\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"y\n" +
+	"\x0fTribeRecordItem\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12-\n" +
+	"\x04what\x18\x02 \x01(\x0e2\x19.kith.v1.TribeRecord.WhatR\x04what\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x0e\n" +
+	"\x02by\x18\x04 \x01(\tR\x02by\"\xbb\x01\n" +
+	"\x17CreateTribeGroupRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x19\n" +
+	"\btribe_id\x18\x02 \x01(\x04R\atribeId\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\"\n" +
+	"\fannouncement\x18\x04 \x01(\tR\fannouncement\x12.\n" +
+	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\"C\n" +
+	"\x18CreateTribeGroupResponse\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"=\n" +
+	"\x12TribeGroupsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"F\n" +
+	"\x13TribeGroupsResponse\x12/\n" +
+	"\x06groups\x18\x01 \x03(\v2\x17.kith.v1.TribeGroupCardR\x06groups\"\xba\x01\n" +
+	"\x0eTribeGroupCard\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\amembers\x18\x03 \x01(\rR\amembers\x12.\n" +
+	"\tjoin_rule\x18\x04 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12!\n" +
+	"\x04role\x18\x05 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x98\x01\n" +
+	"\x17RemoveTribeGroupRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x19\n" +
+	"\bgroup_id\x18\x03 \x01(\x04R\agroupId\x12\x1a\n" +
+	"\bdissolve\x18\x04 \x01(\bR\bdissolve\"\x1a\n" +
+	"\x18RemoveTribeGroupResponse\"X\n" +
 	"\x14TribeStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"g\n" +
 	"\x15TribeStandingResponse\x12!\n" +
 	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
-	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\"/\n" +
+	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\"\x8a\x01\n" +
+	"\x12TribeAdmitsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x14\n" +
+	"\x05shuts\x18\x03 \x01(\x04R\x05shuts\x12\x1a\n" +
+	"\bfounding\x18\x04 \x01(\bR\bfounding\"K\n" +
+	"\x13TribeAdmitsResponse\x12\x1c\n" +
+	"\toutsiders\x18\x01 \x03(\tR\toutsiders\x12\x16\n" +
+	"\x06frozen\x18\x02 \x01(\bR\x06frozen\"@\n" +
+	"\x15TribeGroupCardRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"I\n" +
+	"\x16AdoptTribeGroupRequest\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\x04R\agroupId\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x19\n" +
+	"\x17AdoptTribeGroupResponse\"1\n" +
+	"\x17ReviewTribeGroupRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x1a\n" +
+	"\x18ReviewTribeGroupResponse\"\x19\n" +
+	"\x17DetachTribeGroupRequest\"\x1a\n" +
+	"\x18DetachTribeGroupResponse\"l\n" +
+	"\x15BelongsToTribeRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
+	"\x05owner\x18\x02 \x01(\bR\x05owner\x12\x14\n" +
+	"\x05fresh\x18\x03 \x01(\bR\x05fresh\"\x18\n" +
+	"\x16BelongsToTribeResponse\".\n" +
+	"\x13RoomForTribeRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"F\n" +
+	"\x14RoomForTribeResponse\x12\x17\n" +
+	"\ato_join\x18\x01 \x01(\bR\x06toJoin\x12\x15\n" +
+	"\x06to_own\x18\x02 \x01(\bR\x05toOwn\",\n" +
+	"\x16TribeNameHolderRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"B\n" +
+	"\x17TribeNameHolderResponse\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"j\n" +
+	"\x15ClaimTribeNameRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended\"\x18\n" +
+	"\x16ClaimTribeNameResponse\"*\n" +
+	"\x14TribeNameLostRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
+	"\x15TribeNameLostResponse\"\x17\n" +
+	"\x15TribeGraceEndsRequest\"\x18\n" +
+	"\x16TribeGraceEndsResponse\"0\n" +
+	"\x16TribeRecordsEndRequest\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member\"\x19\n" +
+	"\x17TribeRecordsEndResponse\"R\n" +
+	"\x15TribeShowsFileRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"*\n" +
+	"\x16TribeShowsFileResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xe9\x01\n" +
+	"\x11SendReportRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x19\n" +
+	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
+	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x17\n" +
+	"\auser_id\x18\x05 \x01(\tR\x06userId\x122\n" +
+	"\x06reason\x18\x06 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
+	"\x04text\x18\a \x01(\tR\x04text\"\x14\n" +
+	"\x12SendReportResponse\"k\n" +
+	"\x12ListReportsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"p\n" +
+	"\x13ListReportsResponse\x12-\n" +
+	"\x05cases\x18\x01 \x03(\v2\x17.kith.v1.ReportCaseItemR\x05cases\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x12\n" +
+	"\x04open\x18\x03 \x01(\rR\x04open\"\xa6\x01\n" +
+	"\x0eReportCaseItem\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12)\n" +
+	"\x05about\x18\x02 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12-\n" +
+	"\areports\x18\x04 \x03(\v2\x13.kith.v1.CaseReportR\areports\"\xa6\x01\n" +
+	"\x13DecideReportRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
+	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x16\n" +
+	"\x06remove\x18\x04 \x01(\bR\x06remove\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x16\n" +
+	"\x14DecideReportResponse\"\x17\n" +
+	"\x15RemovalNoticesRequest\"J\n" +
+	"\x16RemovalNoticesResponse\x120\n" +
+	"\anotices\x18\x01 \x03(\v2\x16.kith.v1.RemovalNoticeR\anotices\"l\n" +
+	"\x14QuoteReportedRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x19\n" +
+	"\btribe_id\x18\x03 \x01(\x04R\atribeId\"n\n" +
+	"\x15QuoteReportedResponse\x12)\n" +
+	"\x05about\x18\x01 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
+	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\".\n" +
+	"\x14MaySendReportRequest\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\x04R\x06object\"L\n" +
+	"\x15MaySendReportResponse\x12\x1a\n" +
+	"\brepeated\x18\x01 \x01(\bR\brepeated\x12\x17\n" +
+	"\aused_up\x18\x02 \x01(\bR\x06usedUp\"X\n" +
+	"\x11ReportSentRequest\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\x04R\x06object\x12+\n" +
+	"\x06report\x18\x02 \x01(\v2\x13.kith.v1.SentReportR\x06report\"\x14\n" +
+	"\x12ReportSentResponse\")\n" +
+	"\x15RemoveReportedRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x18\n" +
+	"\x16RemoveReportedResponse\"F\n" +
+	"\x14NotifyRemovalRequest\x12.\n" +
+	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice\"\x17\n" +
+	"\x15NotifyRemovalResponse\".\n" +
+	"\x13ReportLapsesRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\"\x16\n" +
+	"\x14ReportLapsesResponse\"/\n" +
 	"\fTribeFounded\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name:\v\x92\xb5\x18\a\b\xe0\x04\x10\x02\x18\x012\xc4\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name:\v\x92\xb5\x18\a\b\xe0\x04\x10\x02\x18\x01\"\x1b\n" +
+	"\fTribeChanged:\v\x92\xb5\x18\a\b\xe1\x04\x10\x02\x18\x01\"7\n" +
+	"\x0fTribeDissolving\x12\x17\n" +
+	"\aends_at\x18\x01 \x01(\x03R\x06endsAt:\v\x92\xb5\x18\a\b\xe2\x04\x10\x02\x18\x01\"\x1c\n" +
+	"\rTribeRestored:\v\x92\xb5\x18\a\b\xe3\x04\x10\x02\x18\x01\"!\n" +
+	"\x12TribeGroupsChanged:\v\x92\xb5\x18\a\b\xe4\x04\x10\x03\x18\x01\"\x1c\n" +
+	"\rGroupDetached:\v\x92\xb5\x18\a\b\xe5\x04\x10\x02\x18\x01\"\x1d\n" +
+	"\x0eReportsChanged:\v\x92\xb5\x18\a\b\xe6\x04\x10\x03\x18\x01\"M\n" +
+	"\x0eContentRemoved\x12.\n" +
+	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice:\v\x92\xb5\x18\a\b\xe7\x04\x10\x02\x18\x01\"\xc1\x02\n" +
+	"\x05Tribe\x12 \n" +
+	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x14\n" +
+	"\x05rules\x18\x02 \x01(\tR\x05rules\x12\x12\n" +
+	"\x04tags\x18\x03 \x03(\tR\x04tags\x12$\n" +
+	"\x05cover\x18\x04 \x01(\v2\x0e.kith.v1.ImageR\x05cover\x12\x19\n" +
+	"\bcover_by\x18\x05 \x01(\rR\acoverBy\x12\x12\n" +
+	"\x04home\x18\x06 \x01(\tR\x04home\x12\x1a\n" +
+	"\bquestion\x18\a \x01(\tR\bquestion\x12\x18\n" +
+	"\aclaimed\x18\b \x01(\tR\aclaimed\x12\x1b\n" +
+	"\tname_lost\x18\t \x01(\bR\bnameLost\x12\x17\n" +
+	"\aends_at\x18\n" +
+	" \x01(\x03R\x06endsAt:+\x9a\xb5\x18'\b\xe8\x02\x1a\x1cto say what a tribe is about0\x03@\x01X\x01\"}\n" +
+	"\vTribeCounts\x12\x16\n" +
+	"\x06record\x18\x01 \x01(\x04R\x06record\x12\x17\n" +
+	"\acase_id\x18\x02 \x01(\x04R\x06caseId:=\x9a\xb5\x189\b\xe9\x02\x1a.to number the records and the cases of a tribe0\x03@\x01X\x01\"p\n" +
+	"\tTribeName\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId::\x9a\xb5\x186\b\xea\x02\x1a+to keep tribes from looking like each other0\x03@\x01X\x01\"k\n" +
+	"\bOwnTribe\x12\x14\n" +
+	"\x05owner\x18\x01 \x01(\bR\x05owner:I\x9a\xb5\x18E\b\xeb\x02\x1a/to list their tribes, and to limit their number*\x06tribes0\x01@\x01J\x01\x04X\x01\"\xea\x02\n" +
+	"\vTribeRecord\x12-\n" +
+	"\x04what\x18\x01 \x01(\x0e2\x19.kith.v1.TribeRecord.WhatR\x04what\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
+	"\x02by\x18\x03 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\"~\n" +
+	"\x04What\x12\x14\n" +
+	"\x10WHAT_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aFOUNDED\x10\x01\x12\n" +
+	"\n" +
+	"\x06JOINED\x10\x02\x12\t\n" +
+	"\x05ADDED\x10\x03\x12\v\n" +
+	"\aINVITED\x10\x04\x12\n" +
+	"\n" +
+	"\x06LINKED\x10\x05\x12\f\n" +
+	"\bAPPROVED\x10\x06\x12\b\n" +
+	"\x04LEFT\x10\a\x12\v\n" +
+	"\aREMOVED\x10\b:\x85\x01\x9a\xb5\x18\x80\x01\b\xec\x02\x1aBto show the moderators of a tribe who has joined and left, and how*\x1dconversations/<id>/membership0\x01@\x01J\x02\x02\x06R\x06memberR\x06recordX\x01\"y\n" +
+	"\x10TribeRecordPlace\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member:M\x9a\xb5\x18I\b\xed\x02\x1a3to list the records of a tribe in the order of time0\x03@\x01J\x01\x06R\x06recordX\x01\"o\n" +
+	"\n" +
+	"TribeGroup\x12\x0e\n" +
+	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"i\n" +
+	"\n" +
+	"TribeShuts\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\x85\x03\n" +
+	"\n" +
+	"ReportCase\x12,\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
+	"\bplace_id\x18\x02 \x01(\x04R\aplaceId\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
+	"\x04post\x18\x04 \x01(\x04R\x04post\x12\x18\n" +
+	"\aaccused\x18\x05 \x01(\tR\aaccused\x12\x0e\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x1c\n" +
+	"\treporters\x18\a \x01(\rR\treporters\x12\x12\n" +
+	"\x04refs\x18\b \x03(\tR\x04refs\"L\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04POST\x10\x01\x12\v\n" +
+	"\aCOMMENT\x10\x02\x12\v\n" +
+	"\aMESSAGE\x10\x03\x12\n" +
+	"\n" +
+	"\x06PERSON\x10\x04:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\xba\x01\n" +
+	"\bCaseCopy\x12*\n" +
+	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x81\x01\x9a\xb5\x18}\b\xf1\x02\x1akto show moderators what was reported, also if its author changes or deletes it; it is deleted with its case0\x03@\x01J\x01\x06R\x02idX\x01\"\xc3\x02\n" +
+	"\n" +
+	"CaseReport\x122\n" +
+	"\x06reason\x18\x01 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xa0\x01\n" +
+	"\x06Reason\x12\x16\n" +
+	"\x12REASON_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04SPAM\x10\x01\x12\x0e\n" +
+	"\n" +
+	"HARASSMENT\x10\x02\x12\b\n" +
+	"\x04HATE\x10\x03\x12\f\n" +
+	"\bVIOLENCE\x10\x04\x12\n" +
+	"\n" +
+	"\x06SEXUAL\x10\x05\x12\x10\n" +
+	"\fCHILD_SAFETY\x10\x06\x12\v\n" +
+	"\aILLEGAL\x10\a\x12\v\n" +
+	"\aPRIVACY\x10\b\x12\t\n" +
+	"\x05RULES\x10\t\x12\t\n" +
+	"\x05OTHER\x10\n" +
+	":J\x9a\xb5\x18F\b\xf2\x02\x1a-to tell moderators why something was reported0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe6\x01\n" +
+	"\n" +
+	"SentReport\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x122\n" +
+	"\x06reason\x18\x03 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text:W\x9a\xb5\x18S\b\xf3\x02\x1a#to count each of their reports once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\vreport_lifer\x02at\"d\n" +
+	"\fReportRation\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:1\x9a\xb5\x18-\b\xf4\x02\x1a\"to limit how much the user reports0\x01@\x01X\x01\"\xa1\x02\n" +
+	"\rRemovalNotice\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12,\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
+	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
+	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at:d\x9a\xb5\x18`\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\vreport_lifer\x02at2\x85\x12\n" +
 	"\x06Tribes\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12i\n" +
-	"\bStanding\x12\x1d.kith.v1.TribeStandingRequest\x1a\x1e.kith.v1.TribeStandingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
+	"\x03Get\x12\x18.kith.v1.GetTribeRequest\x1a\x19.kith.v1.GetTribeResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12L\n" +
+	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12f\n" +
+	"\bDissolve\x12\x1d.kith.v1.DissolveTribeRequest\x1a\x1e.kith.v1.DissolveTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
+	"\aRestore\x12\x1c.kith.v1.RestoreTribeRequest\x1a\x1d.kith.v1.RestoreTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12f\n" +
+	"\aRecords\x12\x1c.kith.v1.TribeRecordsRequest\x1a\x1d.kith.v1.TribeRecordsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
+	"\vCreateGroup\x12 .kith.v1.CreateTribeGroupRequest\x1a!.kith.v1.CreateTribeGroupResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12c\n" +
+	"\x06Groups\x12\x1b.kith.v1.TribeGroupsRequest\x1a\x1c.kith.v1.TribeGroupsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12q\n" +
+	"\vRemoveGroup\x12 .kith.v1.RemoveTribeGroupRequest\x1a!.kith.v1.RemoveTribeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12i\n" +
+	"\bStanding\x12\x1d.kith.v1.TribeStandingRequest\x1a\x1e.kith.v1.TribeStandingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\x06Admits\x12\x1b.kith.v1.TribeAdmitsRequest\x1a\x1c.kith.v1.TribeAdmitsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\tGroupCard\x12\x1e.kith.v1.TribeGroupCardRequest\x1a\x17.kith.v1.TribeGroupCard\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
+	"\x05Adopt\x12\x1f.kith.v1.AdoptTribeGroupRequest\x1a .kith.v1.AdoptTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
+	"\x06Review\x12 .kith.v1.ReviewTribeGroupRequest\x1a!.kith.v1.ReviewTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
+	"\x06Detach\x12 .kith.v1.DetachTribeGroupRequest\x1a!.kith.v1.DetachTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
+	"\aBelongs\x12\x1e.kith.v1.BelongsToTribeRequest\x1a\x1f.kith.v1.BelongsToTribeResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12[\n" +
+	"\x04Room\x12\x1c.kith.v1.RoomForTribeRequest\x1a\x1d.kith.v1.RoomForTribeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12`\n" +
+	"\x06Holder\x12\x1f.kith.v1.TribeNameHolderRequest\x1a .kith.v1.TribeNameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\x05Claim\x12\x1e.kith.v1.ClaimTribeNameRequest\x1a\x1f.kith.v1.ClaimTribeNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
+	"\x04Lost\x12\x1d.kith.v1.TribeNameLostRequest\x1a\x1e.kith.v1.TribeNameLostResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
+	"\n" +
+	"RecordsEnd\x12\x1f.kith.v1.TribeRecordsEndRequest\x1a .kith.v1.TribeRecordsEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12h\n" +
+	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\x97\a\n" +
+	"\aReports\x12Z\n" +
+	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12a\n" +
+	"\x04List\x12\x1b.kith.v1.ListReportsRequest\x1a\x1c.kith.v1.ListReportsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12d\n" +
+	"\x06Decide\x12\x1c.kith.v1.DecideReportRequest\x1a\x1d.kith.v1.DecideReportResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12W\n" +
+	"\aNotices\x12\x1e.kith.v1.RemovalNoticesRequest\x1a\x1f.kith.v1.RemovalNoticesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
+	"\x05Quote\x12\x1d.kith.v1.QuoteReportedRequest\x1a\x1e.kith.v1.QuoteReportedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12W\n" +
+	"\aMaySend\x12\x1d.kith.v1.MaySendReportRequest\x1a\x1e.kith.v1.MaySendReportResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\x04Sent\x12\x1a.kith.v1.ReportSentRequest\x1a\x1b.kith.v1.ReportSentResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
+	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\x06Notify\x12\x1d.kith.v1.NotifyRemovalRequest\x1a\x1e.kith.v1.NotifyRemovalResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12R\n" +
+	"\x05Lapse\x12\x1c.kith.v1.ReportLapsesRequest\x1a\x1d.kith.v1.ReportLapsesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_tribes_tribes_proto_rawDescOnce sync.Once
@@ -314,30 +5654,231 @@ func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
 	return file_actors_feature_tribes_tribes_proto_rawDescData
 }
 
-var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_actors_feature_tribes_tribes_proto_goTypes = []any{
-	(*CreateTribeRequest)(nil),    // 0: kith.v1.CreateTribeRequest
-	(*CreateTribeResponse)(nil),   // 1: kith.v1.CreateTribeResponse
-	(*TribeStandingRequest)(nil),  // 2: kith.v1.TribeStandingRequest
-	(*TribeStandingResponse)(nil), // 3: kith.v1.TribeStandingResponse
-	(*TribeFounded)(nil),          // 4: kith.v1.TribeFounded
-	(Conversation_Visibility)(0),  // 5: kith.v1.Conversation.Visibility
-	(Role)(0),                     // 6: kith.v1.Role
-	(Right_Kind)(0),               // 7: kith.v1.Right.Kind
+	(TribeRecord_What)(0),            // 0: kith.v1.TribeRecord.What
+	(ReportCase_Kind)(0),             // 1: kith.v1.ReportCase.Kind
+	(CaseReport_Reason)(0),           // 2: kith.v1.CaseReport.Reason
+	(*CreateTribeRequest)(nil),       // 3: kith.v1.CreateTribeRequest
+	(*CreateTribeResponse)(nil),      // 4: kith.v1.CreateTribeResponse
+	(*GetTribeRequest)(nil),          // 5: kith.v1.GetTribeRequest
+	(*GetTribeResponse)(nil),         // 6: kith.v1.GetTribeResponse
+	(*ListTribesRequest)(nil),        // 7: kith.v1.ListTribesRequest
+	(*ListTribesResponse)(nil),       // 8: kith.v1.ListTribesResponse
+	(*TribeCard)(nil),                // 9: kith.v1.TribeCard
+	(*ChangeTribeRequest)(nil),       // 10: kith.v1.ChangeTribeRequest
+	(*TribeTags)(nil),                // 11: kith.v1.TribeTags
+	(*ChangeTribeResponse)(nil),      // 12: kith.v1.ChangeTribeResponse
+	(*DissolveTribeRequest)(nil),     // 13: kith.v1.DissolveTribeRequest
+	(*DissolveTribeResponse)(nil),    // 14: kith.v1.DissolveTribeResponse
+	(*RestoreTribeRequest)(nil),      // 15: kith.v1.RestoreTribeRequest
+	(*RestoreTribeResponse)(nil),     // 16: kith.v1.RestoreTribeResponse
+	(*TribeRecordsRequest)(nil),      // 17: kith.v1.TribeRecordsRequest
+	(*TribeRecordsResponse)(nil),     // 18: kith.v1.TribeRecordsResponse
+	(*TribeRecordItem)(nil),          // 19: kith.v1.TribeRecordItem
+	(*CreateTribeGroupRequest)(nil),  // 20: kith.v1.CreateTribeGroupRequest
+	(*CreateTribeGroupResponse)(nil), // 21: kith.v1.CreateTribeGroupResponse
+	(*TribeGroupsRequest)(nil),       // 22: kith.v1.TribeGroupsRequest
+	(*TribeGroupsResponse)(nil),      // 23: kith.v1.TribeGroupsResponse
+	(*TribeGroupCard)(nil),           // 24: kith.v1.TribeGroupCard
+	(*RemoveTribeGroupRequest)(nil),  // 25: kith.v1.RemoveTribeGroupRequest
+	(*RemoveTribeGroupResponse)(nil), // 26: kith.v1.RemoveTribeGroupResponse
+	(*TribeStandingRequest)(nil),     // 27: kith.v1.TribeStandingRequest
+	(*TribeStandingResponse)(nil),    // 28: kith.v1.TribeStandingResponse
+	(*TribeAdmitsRequest)(nil),       // 29: kith.v1.TribeAdmitsRequest
+	(*TribeAdmitsResponse)(nil),      // 30: kith.v1.TribeAdmitsResponse
+	(*TribeGroupCardRequest)(nil),    // 31: kith.v1.TribeGroupCardRequest
+	(*AdoptTribeGroupRequest)(nil),   // 32: kith.v1.AdoptTribeGroupRequest
+	(*AdoptTribeGroupResponse)(nil),  // 33: kith.v1.AdoptTribeGroupResponse
+	(*ReviewTribeGroupRequest)(nil),  // 34: kith.v1.ReviewTribeGroupRequest
+	(*ReviewTribeGroupResponse)(nil), // 35: kith.v1.ReviewTribeGroupResponse
+	(*DetachTribeGroupRequest)(nil),  // 36: kith.v1.DetachTribeGroupRequest
+	(*DetachTribeGroupResponse)(nil), // 37: kith.v1.DetachTribeGroupResponse
+	(*BelongsToTribeRequest)(nil),    // 38: kith.v1.BelongsToTribeRequest
+	(*BelongsToTribeResponse)(nil),   // 39: kith.v1.BelongsToTribeResponse
+	(*RoomForTribeRequest)(nil),      // 40: kith.v1.RoomForTribeRequest
+	(*RoomForTribeResponse)(nil),     // 41: kith.v1.RoomForTribeResponse
+	(*TribeNameHolderRequest)(nil),   // 42: kith.v1.TribeNameHolderRequest
+	(*TribeNameHolderResponse)(nil),  // 43: kith.v1.TribeNameHolderResponse
+	(*ClaimTribeNameRequest)(nil),    // 44: kith.v1.ClaimTribeNameRequest
+	(*ClaimTribeNameResponse)(nil),   // 45: kith.v1.ClaimTribeNameResponse
+	(*TribeNameLostRequest)(nil),     // 46: kith.v1.TribeNameLostRequest
+	(*TribeNameLostResponse)(nil),    // 47: kith.v1.TribeNameLostResponse
+	(*TribeGraceEndsRequest)(nil),    // 48: kith.v1.TribeGraceEndsRequest
+	(*TribeGraceEndsResponse)(nil),   // 49: kith.v1.TribeGraceEndsResponse
+	(*TribeRecordsEndRequest)(nil),   // 50: kith.v1.TribeRecordsEndRequest
+	(*TribeRecordsEndResponse)(nil),  // 51: kith.v1.TribeRecordsEndResponse
+	(*TribeShowsFileRequest)(nil),    // 52: kith.v1.TribeShowsFileRequest
+	(*TribeShowsFileResponse)(nil),   // 53: kith.v1.TribeShowsFileResponse
+	(*SendReportRequest)(nil),        // 54: kith.v1.SendReportRequest
+	(*SendReportResponse)(nil),       // 55: kith.v1.SendReportResponse
+	(*ListReportsRequest)(nil),       // 56: kith.v1.ListReportsRequest
+	(*ListReportsResponse)(nil),      // 57: kith.v1.ListReportsResponse
+	(*ReportCaseItem)(nil),           // 58: kith.v1.ReportCaseItem
+	(*DecideReportRequest)(nil),      // 59: kith.v1.DecideReportRequest
+	(*DecideReportResponse)(nil),     // 60: kith.v1.DecideReportResponse
+	(*RemovalNoticesRequest)(nil),    // 61: kith.v1.RemovalNoticesRequest
+	(*RemovalNoticesResponse)(nil),   // 62: kith.v1.RemovalNoticesResponse
+	(*QuoteReportedRequest)(nil),     // 63: kith.v1.QuoteReportedRequest
+	(*QuoteReportedResponse)(nil),    // 64: kith.v1.QuoteReportedResponse
+	(*MaySendReportRequest)(nil),     // 65: kith.v1.MaySendReportRequest
+	(*MaySendReportResponse)(nil),    // 66: kith.v1.MaySendReportResponse
+	(*ReportSentRequest)(nil),        // 67: kith.v1.ReportSentRequest
+	(*ReportSentResponse)(nil),       // 68: kith.v1.ReportSentResponse
+	(*RemoveReportedRequest)(nil),    // 69: kith.v1.RemoveReportedRequest
+	(*RemoveReportedResponse)(nil),   // 70: kith.v1.RemoveReportedResponse
+	(*NotifyRemovalRequest)(nil),     // 71: kith.v1.NotifyRemovalRequest
+	(*NotifyRemovalResponse)(nil),    // 72: kith.v1.NotifyRemovalResponse
+	(*ReportLapsesRequest)(nil),      // 73: kith.v1.ReportLapsesRequest
+	(*ReportLapsesResponse)(nil),     // 74: kith.v1.ReportLapsesResponse
+	(*TribeFounded)(nil),             // 75: kith.v1.TribeFounded
+	(*TribeChanged)(nil),             // 76: kith.v1.TribeChanged
+	(*TribeDissolving)(nil),          // 77: kith.v1.TribeDissolving
+	(*TribeRestored)(nil),            // 78: kith.v1.TribeRestored
+	(*TribeGroupsChanged)(nil),       // 79: kith.v1.TribeGroupsChanged
+	(*GroupDetached)(nil),            // 80: kith.v1.GroupDetached
+	(*ReportsChanged)(nil),           // 81: kith.v1.ReportsChanged
+	(*ContentRemoved)(nil),           // 82: kith.v1.ContentRemoved
+	(*Tribe)(nil),                    // 83: kith.v1.Tribe
+	(*TribeCounts)(nil),              // 84: kith.v1.TribeCounts
+	(*TribeName)(nil),                // 85: kith.v1.TribeName
+	(*OwnTribe)(nil),                 // 86: kith.v1.OwnTribe
+	(*TribeRecord)(nil),              // 87: kith.v1.TribeRecord
+	(*TribeRecordPlace)(nil),         // 88: kith.v1.TribeRecordPlace
+	(*TribeGroup)(nil),               // 89: kith.v1.TribeGroup
+	(*TribeShuts)(nil),               // 90: kith.v1.TribeShuts
+	(*ReportCase)(nil),               // 91: kith.v1.ReportCase
+	(*CaseCopy)(nil),                 // 92: kith.v1.CaseCopy
+	(*CaseReport)(nil),               // 93: kith.v1.CaseReport
+	(*SentReport)(nil),               // 94: kith.v1.SentReport
+	(*ReportRation)(nil),             // 95: kith.v1.ReportRation
+	(*RemovalNotice)(nil),            // 96: kith.v1.RemovalNotice
+	(Conversation_Visibility)(0),     // 97: kith.v1.Conversation.Visibility
+	(JoinRule)(0),                    // 98: kith.v1.JoinRule
+	(*Permissions)(nil),              // 99: kith.v1.Permissions
+	(*Image)(nil),                    // 100: kith.v1.Image
+	(Role)(0),                        // 101: kith.v1.Role
+	(Right_Kind)(0),                  // 102: kith.v1.Right.Kind
+	(*Content)(nil),                  // 103: kith.v1.Content
 }
 var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
-	5, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	6, // 1: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
-	7, // 2: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
-	0, // 3: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
-	2, // 4: kith.v1.Tribes.Standing:input_type -> kith.v1.TribeStandingRequest
-	1, // 5: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
-	3, // 6: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	97,  // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	98,  // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	99,  // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
+	100, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
+	97,  // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
+	98,  // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
+	101, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
+	102, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
+	99,  // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
+	9,   // 9: kith.v1.ListTribesResponse.tribes:type_name -> kith.v1.TribeCard
+	100, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
+	97,  // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
+	101, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
+	11,  // 13: kith.v1.ChangeTribeRequest.tags:type_name -> kith.v1.TribeTags
+	97,  // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	98,  // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	99,  // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
+	19,  // 17: kith.v1.TribeRecordsResponse.records:type_name -> kith.v1.TribeRecordItem
+	0,   // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
+	98,  // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	24,  // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
+	98,  // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
+	101, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
+	101, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
+	102, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
+	2,   // 25: kith.v1.SendReportRequest.reason:type_name -> kith.v1.CaseReport.Reason
+	58,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
+	91,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
+	103, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
+	93,  // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
+	96,  // 30: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
+	91,  // 31: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
+	103, // 32: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
+	94,  // 33: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
+	96,  // 34: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
+	96,  // 35: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
+	100, // 36: kith.v1.Tribe.cover:type_name -> kith.v1.Image
+	0,   // 37: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
+	1,   // 38: kith.v1.ReportCase.kind:type_name -> kith.v1.ReportCase.Kind
+	103, // 39: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
+	2,   // 40: kith.v1.CaseReport.reason:type_name -> kith.v1.CaseReport.Reason
+	2,   // 41: kith.v1.SentReport.reason:type_name -> kith.v1.CaseReport.Reason
+	1,   // 42: kith.v1.RemovalNotice.kind:type_name -> kith.v1.ReportCase.Kind
+	3,   // 43: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
+	5,   // 44: kith.v1.Tribes.Get:input_type -> kith.v1.GetTribeRequest
+	7,   // 45: kith.v1.Tribes.List:input_type -> kith.v1.ListTribesRequest
+	10,  // 46: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
+	13,  // 47: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
+	15,  // 48: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
+	17,  // 49: kith.v1.Tribes.Records:input_type -> kith.v1.TribeRecordsRequest
+	20,  // 50: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
+	22,  // 51: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
+	25,  // 52: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
+	27,  // 53: kith.v1.Tribes.Standing:input_type -> kith.v1.TribeStandingRequest
+	29,  // 54: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
+	31,  // 55: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
+	32,  // 56: kith.v1.Tribes.Adopt:input_type -> kith.v1.AdoptTribeGroupRequest
+	34,  // 57: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
+	36,  // 58: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
+	38,  // 59: kith.v1.Tribes.Belongs:input_type -> kith.v1.BelongsToTribeRequest
+	40,  // 60: kith.v1.Tribes.Room:input_type -> kith.v1.RoomForTribeRequest
+	42,  // 61: kith.v1.Tribes.Holder:input_type -> kith.v1.TribeNameHolderRequest
+	44,  // 62: kith.v1.Tribes.Claim:input_type -> kith.v1.ClaimTribeNameRequest
+	46,  // 63: kith.v1.Tribes.Lost:input_type -> kith.v1.TribeNameLostRequest
+	48,  // 64: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
+	50,  // 65: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
+	52,  // 66: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
+	54,  // 67: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
+	56,  // 68: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
+	59,  // 69: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
+	61,  // 70: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
+	63,  // 71: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
+	65,  // 72: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
+	67,  // 73: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
+	69,  // 74: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
+	71,  // 75: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
+	73,  // 76: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
+	4,   // 77: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
+	6,   // 78: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
+	8,   // 79: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
+	12,  // 80: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
+	14,  // 81: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
+	16,  // 82: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
+	18,  // 83: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
+	21,  // 84: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
+	23,  // 85: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
+	26,  // 86: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
+	28,  // 87: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
+	30,  // 88: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
+	24,  // 89: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
+	33,  // 90: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
+	35,  // 91: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
+	37,  // 92: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
+	39,  // 93: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
+	41,  // 94: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
+	43,  // 95: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
+	45,  // 96: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
+	47,  // 97: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
+	49,  // 98: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
+	51,  // 99: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
+	53,  // 100: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
+	55,  // 101: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
+	57,  // 102: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
+	60,  // 103: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
+	62,  // 104: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
+	64,  // 105: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
+	66,  // 106: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
+	68,  // 107: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
+	70,  // 108: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
+	72,  // 109: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
+	74,  // 110: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
+	77,  // [77:111] is the sub-list for method output_type
+	43,  // [43:77] is the sub-list for method input_type
+	43,  // [43:43] is the sub-list for extension type_name
+	43,  // [43:43] is the sub-list for extension extendee
+	0,   // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_tribes_tribes_proto_init() }
@@ -346,19 +5887,22 @@ func file_actors_feature_tribes_tribes_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
+	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
+	file_actors_feature_tribes_tribes_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   5,
+			NumEnums:      3,
+			NumMessages:   94,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_actors_feature_tribes_tribes_proto_goTypes,
 		DependencyIndexes: file_actors_feature_tribes_tribes_proto_depIdxs,
+		EnumInfos:         file_actors_feature_tribes_tribes_proto_enumTypes,
 		MessageInfos:      file_actors_feature_tribes_tribes_proto_msgTypes,
 	}.Build()
 	File_actors_feature_tribes_tribes_proto = out.File

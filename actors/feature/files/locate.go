@@ -38,6 +38,12 @@ func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err er
 		if card.Reply.Avatar != at.Ref || entity.UserNumber(v.Self().Tenant, at.UserId) != owner {
 			return "", noFile()
 		}
+	case at.ConversationId != 0 && at.Seq == 0:
+		shown, err := entity.Ask[*pb.TribeShowsFileResponse](v, &pb.TribeShowsFileRequest{ConversationId: at.ConversationId, Ref: at.Ref})
+		if err == nil && !shown.Yes {
+			err = noFile()
+		}
+		return "", err
 	case at.ConversationId != 0:
 		carried, err := entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err

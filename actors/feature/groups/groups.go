@@ -52,6 +52,8 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(leave),
 	entity.Command(dissolve),
 	entity.Command(dissolvePage),
+	entity.Command(takeOut),
+	entity.Command(disbandForTribe),
 	entity.Before(forgotten),
 }, Trial: entity.Trial{
 	Values: map[string][]string{"join_rule": {"OPEN", "OPEN", "INVITED"}}, // Most groups are open, so that others join them.
@@ -118,7 +120,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		ConversationId: req.ConversationId, Name: info.Name, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
-		Type: info.Type, Signatures: info.Signatures, Large: info.Large,
+		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.Under,
 	}, nil
 }
 

@@ -114,11 +114,6 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorRes
 	if !here || takesPart(tx, req.UserId) {
 		return &pb.WithdrawMinorResponse{}, nil
 	}
-	if bequeath(tx, minor) {
-		conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: minor.UserId}), minor.UserId)
-	} else {
-		disband(tx)
-	}
-	reviewInvitations(tx, minor)
+	showOut(tx, minor)
 	return &pb.WithdrawMinorResponse{}, nil
 }

@@ -1,45 +1,400 @@
-// Package tribes implements communities: conversations whose messages are posts.
+// Package tribes implements communities: conversations whose messages are posts. Joining, leaving, roles
+// and bans are in package groups.
+//
+// tribes.go founds and changes tribes, names.go keeps them from looking alike, members.go notes who comes and
+// goes, groups.go has the groups of a tribe, ending.go dissolves one, and reports.go and cases.go bring
+// complaints to its moderators.
 package tribes
 
 import (
 	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo"
 )
 
 // Feature is the tribes feature.
 var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(create),
+	entity.Query(get),
+	entity.Command(change),
+	entity.After(groupChanged),
+	entity.Query(shows),
+
+	entity.Query(holder),
+	entity.Command(claim),
+	entity.Command(lost),
+
+	conversation.TribeGate(entered),
+	entity.After(memberLeft),
+	entity.After(memberRemoved),
+	entity.Before(handingOver),
+	entity.After(roleChanged),
+	entity.Query(records),
+	entity.Command(recordsEnd),
+	entity.Before(forgotten),
+	entity.Query(list),
+	entity.Query(room),
+	entity.Command(belongs),
+	entity.After(dialogLeft),
+
+	entity.Command(createGroup),
 	entity.Query(standing),
+	entity.Query(admits),
+	entity.Before(inviting),
+	entity.Before(takingOut),
+	entity.Command(adopt),
+	entity.Command(review),
+	entity.Query(listGroups),
+	entity.Query(groupCard),
+	entity.Command(removeGroup),
+	entity.Command(detach),
+
+	entity.Command(dissolve),
+	entity.Command(restore),
+	entity.Command(graceEnds),
+	entity.Before(dissolvingAtOnce),
+	entity.After(dissolved),
+
+	entity.Command(report),
+	entity.Query(quote),
+	entity.Query(mayReport),
+	entity.Command(reported),
+	entity.Query(listCases),
+	entity.Command(decide),
+	entity.Command(lapse),
+	entity.Command(removeReported),
+	entity.Command(notify),
+	entity.Query(listNotices),
+	entity.Verify(pb.Kind_CONVERSATION, check),
 }}
+
+// Limits in characters.
+const (
+	minNameChars        = 2 // 2 to 100, as in Discord
+	maxNameChars        = 100
+	maxDescriptionChars = 1000 // a screen of a phone
+	maxRulesChars       = 4000 // as long as a message
+	maxQuestionChars    = 300  // a few sentences
+	maxTagChars         = 30   // a few words
+)
+
+const (
+	// maxTags is as many tags as fit on a card.
+	maxTags = 10
+	// homeResolution makes a home area about 36 km² large: a town, and not a street.
+	homeResolution = 6
+)
+
+var (
+	tribes = entity.OneRow[pb.Tribe]()
+	counts = entity.OneRow[pb.TribeCounts]()
+)
 
 // create needs no permission: anybody may found a tribe.
 func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse, error) {
 	if conversation.Info.Has(tx) {
 		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a conversation")
 	}
-	info := &pb.Conversation{
+	conversation.Info.Put(tx, &pb.Conversation{
 		Type: pb.Conversation_TRIBE, CreatedAt: tx.Now().UnixMilli(), Name: req.Name,
-		Visibility: cmp.Or(req.Visibility, pb.Conversation_HIDDEN), JoinRule: pb.JoinRule_INVITED,
+		Visibility: pb.Conversation_HIDDEN, JoinRule: pb.JoinRule_INVITED,
 		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
-	}
-	if info.Visibility == pb.Conversation_PUBLIC {
-		info.JoinRule = pb.JoinRule_OPEN
-	}
-	if err := conversation.Validate(tx.Policy(), info); err != nil {
+		Roles: []*pb.CustomRole{{Id: 1, Name: "Moderator", Allows: []pb.Right_Kind{
+			pb.Right_PIN, pb.Right_APPROVE, pb.Right_DELETE_MESSAGES, pb.Right_RESTRICT, pb.Right_BAN, pb.Right_SEE_LOG,
+		}}},
+	})
+	if _, err := conversation.Enter(tx, &pb.TribeFounded{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	conversation.Info.Put(tx, info)
-	_, err := conversation.Enter(tx, &pb.TribeFounded{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
+	err := apply(tx, &pb.ChangeTribeRequest{
+		Description: &req.Description, Rules: &req.Rules, Tags: &pb.TribeTags{Tags: req.Tags}, Cover: &req.Cover, Home: &req.Home,
+		Question: &req.Question, Visibility: req.Visibility, JoinRule: req.JoinRule, Permissions: req.Permissions,
+	})
 	return &pb.CreateTribeResponse{ConversationId: tx.Self().ID}, err
 }
 
-func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
-	m, here := conversation.Member(v, req.UserId)
-	if !here {
-		return &pb.TribeStandingResponse{}, nil
+func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) {
+	info, me, err := require(v)
+	if err != nil {
+		if info = conversation.Of(v); !shownToStranger(v, req.Link) {
+			return nil, err
+		}
 	}
-	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.Denied(v, m).List()}, nil
+	t, _ := tribes.Get(v)
+	resp := &pb.GetTribeResponse{
+		ConversationId: req.ConversationId, Name: info.Name, Description: t.Description, Rules: t.Rules, Tags: t.Tags,
+		Cover: t.Cover, Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
+		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt,
+	}
+	if me == nil {
+		resp.Banned = conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number})
+		return resp, nil
+	}
+	resp.Role, resp.Rights, resp.Permissions = me.Role, conversation.RightsOf(v, me).List(), info.Permissions
+	resp.Large, resp.NameLost = info.Large, t.NameLost
+	return resp, nil
+}
+
+// shownToStranger reports whether this is a tribe that the caller may know of without being in it.
+func shownToStranger(v *entity.View, link string) bool {
+	switch info := conversation.Of(v); {
+	case !isTribe(v) || info.DissolvedAt != 0 || info.Members == 0:
+		return false
+	case info.Visibility != pb.Conversation_HIDDEN:
+		return true
+	}
+	_, err := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: v.Self().ID})
+	return err == nil
+}
+
+func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse, error) {
+	old, me, err := require(tx)
+	if err != nil {
+		return nil, err
+	}
+	if req.Name != nil || req.Description != nil || req.Rules != nil || req.Tags != nil || req.Cover != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO); err != nil {
+			return nil, err
+		}
+	}
+	if req.Home != nil || req.Question != nil || req.Visibility != 0 || req.JoinRule != 0 || req.Permissions != nil {
+		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
+			return nil, err
+		}
+	}
+	was, _ := tribes.Get(tx)
+	if err := apply(tx, req); err != nil {
+		return nil, err
+	}
+	announce(tx, old, was)
+	return &pb.ChangeTribeResponse{}, nil
+}
+
+// announce emits what has changed since the tribe had these rows.
+func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
+	info := conversation.Of(tx)
+	if info.Name != old.Name || info.JoinRule != old.JoinRule || !proto.Equal(info.Permissions, old.Permissions) {
+		tx.Emit(&pb.GroupChanged{Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(), JoinRule: info.JoinRule})
+	}
+	if t, _ := tribes.Get(tx); !proto.Equal(t, was) || !proto.Equal(info, old) {
+		tx.Emit(&pb.TribeChanged{})
+	}
+	if info.Visibility < old.Visibility {
+		tx.Signal(&pb.AccessChanged{})
+	}
+}
+
+// apply stores the fields that a request sets, and no others.
+func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
+	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), tribes.Edit(tx)
+	if cmp.Or(req.Visibility, info.Visibility) != info.Visibility {
+		info.Visibility, info.JoinRule, t.NameLost = req.Visibility, defaultJoinRule(req.Visibility), false
+	}
+	info.JoinRule = cmp.Or(req.JoinRule, info.JoinRule)
+	conversation.Permit(info.Permissions, req.Permissions)
+	exposes := info.Visibility > old.Visibility || req.GetHome() != "" && req.GetHome() != t.Home
+	for _, text := range []struct{ to, from *string }{
+		{&info.Name, req.Name}, {&t.Description, req.Description}, {&t.Rules, req.Rules}, {&t.Home, req.Home}, {&t.Question, req.Question},
+	} {
+		if text.from != nil {
+			*text.to = *text.from
+		}
+	}
+	if req.Tags != nil {
+		t.Tags = tidyTags(req.Tags.Tags)
+	}
+	if err := cmp.Or(validate(t), mayOpen(tx, old, info)); err != nil {
+		return err
+	}
+	if exposes {
+		if err := requireAdult(tx); err != nil {
+			return err
+		}
+	}
+	if req.Cover != nil {
+		if err := setCover(tx, t, *req.Cover); err != nil {
+			return err
+		}
+	}
+	conversation.Info.Put(tx, info)
+	tribes.Put(tx, t)
+	return settle(tx)
+}
+
+func defaultJoinRule(visibility pb.Conversation_Visibility) pb.JoinRule {
+	if visibility == pb.Conversation_PUBLIC {
+		return pb.JoinRule_OPEN
+	}
+	return pb.JoinRule_INVITED
+}
+
+// tidyTags returns tags in lower case, each once. If there are too many, it stops after one more than is allowed.
+func tidyTags(given []string) (tags []string) {
+	for _, tag := range given {
+		if tag = strings.ToLower(strings.Join(strings.Fields(tag), " ")); !slices.Contains(tags, tag) && len(tags) <= maxTags {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
+func validate(t *pb.Tribe) error {
+	if len(t.Tags) > maxTags {
+		return entity.Errorf(entity.TooLarge, "a tribe has at most %d tags", maxTags)
+	}
+	odd := func(r rune) bool { return !unicode.In(r, unicode.L, unicode.M, unicode.N) && r != '-' && r != ' ' }
+	for _, tag := range t.Tags {
+		if tag == "" || utf8.RuneCountInString(tag) > maxTagChars || strings.ContainsFunc(tag, odd) {
+			return entity.Errorf(entity.Invalid, "a tag has 1 to %d letters, digits, hyphens or spaces", maxTagChars)
+		}
+	}
+	if area, ok := geo.Parse(t.Home); t.Home != "" && (!ok || area.Res() != homeResolution || area.String() != t.Home) {
+		return entity.Errorf(entity.Invalid, "home must be an H3 cell of resolution %d, in lower case", homeResolution)
+	}
+	return cmp.Or(
+		validateText("the description", t.Description, maxDescriptionChars),
+		validateText("the text of the rules", t.Rules, maxRulesChars),
+		validateText("the question", t.Question, maxQuestionChars))
+}
+
+func validateText(noun, text string, mostChars int) error {
+	switch {
+	case utf8.RuneCountInString(text) > mostChars:
+		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", noun, mostChars)
+	case strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
+		return entity.Errorf(entity.Invalid, "%s must not contain control characters except newlines", noun)
+	}
+	return nil
+}
+
+// mayOpen returns an error if strangers would come to see somebody with a role who has not chosen the tribe.
+func mayOpen(tx *entity.Tx, old, info *pb.Conversation) error {
+	if info.JoinRule != pb.JoinRule_OPEN || old.JoinRule == pb.JoinRule_OPEN || tx.Caller().Key() != "" {
+		return nil
+	}
+	for key := range conversation.Admins.Scan(tx, nil) {
+		m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
+		if m.UserId != tx.Caller().User && conversation.TakingPart(tx, []string{m.UserId}) == nil {
+			return entity.Errorf(entity.Denied, "the tribe cannot be opened while somebody has a role who was added and has not chosen to take part")
+		}
+	}
+	return nil
+}
+
+// requireAdult keeps minors from calling strangers to where they are.
+func requireAdult(tx *entity.Tx) error {
+	if tx.Caller().IsTenant() {
+		return nil
+	}
+	me, err := entity.Ask[*pb.PersonStandingResponse](tx, &pb.PersonStandingRequest{UserId: tx.Caller().User})
+	if me.GetMinor() {
+		return entity.Errorf(entity.Denied, "only adults can show a tribe to strangers, or give it a home area")
+	}
+	return err
+}
+
+// setCover counts the cover as a use of its file, like a message.
+func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
+	if ref == t.Cover.GetMedia().GetRef() {
+		return nil
+	}
+	dropCover(tx, t)
+	if ref == "" {
+		return nil
+	}
+	if !conversation.IsFile(ref) {
+		return entity.Errorf(entity.Invalid, "the cover must be a picture that you have uploaded to this server")
+	}
+	picture, err := conversation.Accept(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
+	if err != nil {
+		return err
+	}
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	t.Cover, t.CoverBy = picture.GetImage(), me.GetNumber()
+	conversation.Reserve(tx, []string{ref}, false)
+	return nil
+}
+
+func dropCover(tx *entity.Tx, t *pb.Tribe) {
+	if t.Cover != nil {
+		conversation.Reserve(tx, []string{t.Cover.Media.Ref}, true)
+		t.Cover, t.CoverBy = nil, 0
+	}
+}
+
+// groupChanged holds Groups.Change to the rules of tribes.
+func groupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
+	if !isTribe(tx) {
+		return nil
+	}
+	return settle(tx)
+}
+
+// settle checks the settings that the tribe has now, and takes or frees its name.
+func settle(tx *entity.Tx) error {
+	info := conversation.Of(tx)
+	switch n := utf8.RuneCountInString(info.Name); {
+	case n < minNameChars || n > maxNameChars:
+		return entity.Errorf(entity.Invalid, "the name of a tribe has %d to %d characters", minNameChars, maxNameChars)
+	case strings.ContainsFunc(info.Name, func(r rune) bool { return user.Steers(r) || unicode.Is(unicode.Bidi_Control, r) }):
+		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain control characters")
+	case skeleton(info.Name) == "":
+		return entity.Errorf(entity.Invalid, "the name of a tribe needs a letter, a digit or a symbol")
+	case pb.Conversation_Visibility_name[int32(info.Visibility)] == "":
+		return entity.Errorf(entity.Invalid, "there is no visibility %d", info.Visibility)
+	case info.Visibility == pb.Conversation_HIDDEN && info.JoinRule != pb.JoinRule_INVITED:
+		return entity.Errorf(entity.Invalid, "a hidden tribe is only for people with an invitation or a link")
+	case info.HistoryHidden:
+		return entity.Errorf(entity.Invalid, "a tribe cannot hide its history: each post says who may read it")
+	}
+	if err := conversation.Validate(tx.Policy(), info); err != nil {
+		return err
+	}
+	return takeName(tx, info)
+}
+
+func shows(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
+	_, _, err := require(v)
+	if t, _ := tribes.Get(v); t.GetCover() != nil && t.Cover.Media.Ref == req.Ref {
+		return &pb.TribeShowsFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
+	}
+	return &pb.TribeShowsFileResponse{Yes: inCase(v, req.Ref)}, nil
+}
+
+func isTribe(v entity.Viewer) bool { return conversation.Of(v).GetType() == pb.Conversation_TRIBE }
+
+// require returns the tribe and the caller's row in it, or an error if they are not a member of a tribe.
+func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
+	me, err := conversation.RequireMember(v)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case !isTribe(v):
+		return nil, nil, entity.Errorf(entity.Invalid, "this conversation is not a tribe")
+	}
+	return conversation.Of(v), me, nil
+}
+
+// requireModerator is require for whoever may delete what others have written.
+func requireModerator(v entity.Viewer) error {
+	_, me, err := require(v)
+	if err != nil {
+		return err
+	}
+	return conversation.RequireRight(v, me, pb.Right_DELETE_MESSAGES)
+}
+
+// tell sends a command to another conversation.
+func tell(tx *entity.Tx, id uint64, req entity.Message) {
+	tx.Tell(entity.Conversation(tx.Self().Tenant, id), req)
 }

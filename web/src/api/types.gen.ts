@@ -656,8 +656,59 @@ export interface Methods {
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled lists the scheduled messages of the caller. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
-  /** Create founds a tribe, whose owner is the caller. */
+  /**
+   * Create founds a tribe, whose owner is the caller. It has one custom role, "Moderator". A tribe that is
+   * listed or public cannot have a name that looks like that of another such tribe. Minors can found only
+   * hidden tribes, without a home area.
+   */
   'Tribes.Create': [CreateTribeRequest, CreateTribeResponse];
+  /**
+   * Get says what a tribe is about, and what the caller is to it. A hidden tribe shows that only to its members
+   * and to people who have an invitation.
+   */
+  'Tribes.Get': [GetTribeRequest, GetTribeResponse];
+  /** List lists the tribes of the caller. It changes with the events DialogJoined and DialogLeft. */
+  'Tribes.List': [ListTribesRequest, ListTribesResponse];
+  /**
+   * Change changes the fields that are set, by the rules of Create. Name, description, rules, tags and cover need
+   * the right CHANGE_INFO, and all others CHANGE_SETTINGS.
+   */
+  'Tribes.Change': [ChangeTribeRequest, ChangeTribeResponse];
+  /**
+   * Dissolve begins the days of grace: members can read and leave, but nobody writes or joins. Then the tribe ends
+   * for good, its posts are deleted, and its groups are dissolved. Only the owner may do this.
+   */
+  'Tribes.Dissolve': [DissolveTribeRequest, DissolveTribeResponse];
+  /** Restore takes back Dissolve during the days of grace. Only the owner may do this. */
+  'Tribes.Restore': [RestoreTribeRequest, RestoreTribeResponse];
+  /**
+   * Records lists who has joined and left, the latest first. Everybody may list their own, and
+   * whoever has the right SEE_LOG those of all.
+   */
+  'Tribes.Records': [TribeRecordsRequest, TribeRecordsResponse];
+  /**
+   * CreateGroup creates a group that belongs to a tribe, and whose owner is the caller. They need the right SEND in the
+   * tribe. Only its members can be in the group, and what it denies them is denied there, too.
+   */
+  'Tribes.CreateGroup': [CreateTribeGroupRequest, CreateTribeGroupResponse];
+  /**
+   * Groups lists the groups of a tribe for its members: those that they are in or can come to without an invitation.
+   * Whoever has the right DELETE_MESSAGES gets all.
+   */
+  'Tribes.Groups': [TribeGroupsRequest, TribeGroupsResponse];
+  /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
+  'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
+  /**
+   * Send reports a post, a comment or a message in a group of the tribe that the caller can see, or a member.
+   * To report the same again changes nothing.
+   */
+  'Reports.Send': [SendReportRequest, SendReportResponse];
+  /** List lists the open cases of a tribe for its moderators, the oldest first. */
+  'Reports.List': [ListReportsRequest, ListReportsResponse];
+  /** Decide closes a case, and deletes its copy of the content. Use Groups to restrict or ban somebody. */
+  'Reports.Decide': [DecideReportRequest, DecideReportResponse];
+  /** Notices lists what moderators have removed of the caller's, and why, the latest first. */
+  'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
   /**
    * Type sends the caller's current activity. Clients repeat it while the activity continues.
    * The caller needs the role in the permission `send`.
@@ -731,7 +782,13 @@ export type Query =
   | 'Credentials.Log'
   | 'Terms.Get'
   | 'Timers.AutoDelete'
-  | 'Timers.Scheduled';
+  | 'Timers.Scheduled'
+  | 'Tribes.Get'
+  | 'Tribes.List'
+  | 'Tribes.Records'
+  | 'Tribes.Groups'
+  | 'Reports.List'
+  | 'Reports.Notices';
 export type Command = Exclude<keyof Methods, Query>;
 
 /** The body of each type of event. */
@@ -818,6 +875,13 @@ export interface Events {
   AutoDeleteChanged: AutoDeleteChanged;
   ScheduledChanged: ScheduledChanged;
   TribeFounded: TribeFounded;
+  TribeChanged: TribeChanged;
+  TribeDissolving: TribeDissolving;
+  TribeRestored: TribeRestored;
+  TribeGroupsChanged: TribeGroupsChanged;
+  GroupDetached: GroupDetached;
+  ReportsChanged: ReportsChanged;
+  ContentRemoved: ContentRemoved;
   Typed: Typed;
 }
 
@@ -832,6 +896,8 @@ export type Signal =
   | 'LiveEnded'
   | 'ReactionsNow'
   | 'ScheduledChanged'
+  | 'TribeGroupsChanged'
+  | 'ReportsChanged'
   | 'Typed';
 
 interface Stored {
@@ -2794,7 +2860,7 @@ export type DeleteFileResponse = Record<string, never>;
 
 /**
  * A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
- * For a file of their own, the ref is enough.
+ * For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
  */
 export interface FilePlace {
   ref?: string;
@@ -3089,6 +3155,8 @@ export interface GetGroupResponse {
    * the events of a small conversation without that.
    */
   large?: boolean;
+  /** Of the tribe to which a group belongs; 0: none. */
+  tribe_id?: number;
 }
 
 /**
@@ -4979,17 +5047,365 @@ export type ScheduledChanged = Record<string, never>;
 /** CreateTribeRequest must have a request_id: the id of the tribe is computed from it. */
 export interface CreateTribeRequest {
   request_id: string;
+  /** 2 to 100 characters. */
   name?: string;
+  /** The default is HIDDEN. */
   visibility?: ConversationVisibility;
+  /** Up to 1,000 characters. */
+  description?: string;
+  /** Up to 4,000 characters. */
+  rules?: string;
+  /** Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case. */
+  tags?: string[];
+  /** Ref of a picture that the caller has uploaded. */
+  cover?: string;
+  /** An H3 cell of resolution 6, in hexadecimal digits. */
+  home?: string;
+  /** For those who ask to join. Up to 300 characters. */
+  question?: string;
+  /** A hidden tribe is always INVITED. The default of a public one is OPEN, and a listed one takes requests. */
+  join_rule?: JoinRule;
+  /** `send` says who may post. */
+  permissions?: Permissions;
 }
 
 export interface CreateTribeResponse {
   conversation_id?: number;
 }
 
+export interface GetTribeRequest {
+  conversation_id: number;
+  /** As in Groups.Get. */
+  link?: string;
+}
+
+export interface GetTribeResponse {
+  conversation_id?: number;
+  name?: string;
+  description?: string;
+  rules?: string;
+  tags?: string[];
+  /** Fetch it with the conversation_id of the tribe, and without a seq. */
+  cover?: Image;
+  home?: string;
+  question?: string;
+  visibility?: ConversationVisibility;
+  join_rule?: JoinRule;
+  members?: number;
+  /** Unix milliseconds. */
+  created_at?: number;
+  /** It was dissolved, and ends for good at this time, in Unix milliseconds; 0: it was not. */
+  ends_at?: number;
+  /** The caller cannot join. */
+  banned?: boolean;
+  /**
+   * The rest is only for members.
+   * Absent: the caller is not a member.
+   */
+  role?: Role;
+  /** What the caller may do now. */
+  rights?: RightKind[];
+  permissions?: Permissions;
+  /** As in Groups.Get. */
+  large?: boolean;
+  /** The tribe is hidden because another one took a name like its own at the same moment. */
+  name_lost?: boolean;
+}
+
+export interface ListTribesRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  limit?: number;
+}
+
+/** ListTribesResponse lists tribes in the order of their ids. */
+export interface ListTribesResponse {
+  tribes?: TribeCard[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+/** A TribeCard has some fields of GetTribeResponse. */
+export interface TribeCard {
+  conversation_id?: number;
+  name?: string;
+  cover?: Image;
+  visibility?: ConversationVisibility;
+  members?: number;
+  role?: Role;
+  ends_at?: number;
+}
+
+/**
+ * ChangeTribeRequest has the fields of CreateTribeRequest. An empty text removes what was there. If the visibility
+ * changes and there is no join_rule, the tribe gets the default one.
+ */
+export interface ChangeTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+  name?: string;
+  description?: string;
+  rules?: string;
+  tags?: TribeTags;
+  cover?: string;
+  home?: string;
+  question?: string;
+  visibility?: ConversationVisibility;
+  join_rule?: JoinRule;
+  permissions?: Permissions;
+}
+
+export interface TribeTags {
+  tags?: string[];
+}
+
+export type ChangeTribeResponse = Record<string, never>;
+
+export interface DissolveTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export interface DissolveTribeResponse {
+  /** Unix milliseconds. */
+  ends_at?: number;
+}
+
+export interface RestoreTribeRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type RestoreTribeResponse = Record<string, never>;
+
+export interface TribeRecordsRequest {
+  conversation_id: number;
+  /** Only the records of this person; empty: of everybody. */
+  user_id?: string;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  limit?: number;
+}
+
+export interface TribeRecordsResponse {
+  records?: TribeRecordItem[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface TribeRecordItem {
+  user_id?: string;
+  what?: TribeRecordWhat;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Who has added, approved or removed them, or made the invitation or the link. Empty: nobody, or they were erased. */
+  by?: string;
+}
+
+/** CreateTribeGroupRequest must have a request_id: the id of the group is computed from it. */
+export interface CreateTribeGroupRequest {
+  request_id: string;
+  tribe_id?: number;
+  name?: string;
+  announcement?: string;
+  /** The default is OPEN: to all members of the tribe. */
+  join_rule?: JoinRule;
+}
+
+export interface CreateTribeGroupResponse {
+  conversation_id?: number;
+}
+
+export interface TribeGroupsRequest {
+  conversation_id: number;
+}
+
+/** TribeGroupsResponse lists groups in the order of their ids. */
+export interface TribeGroupsResponse {
+  groups?: TribeGroupCard[];
+}
+
+export interface TribeGroupCard {
+  conversation_id?: number;
+  name?: string;
+  members?: number;
+  join_rule?: JoinRule;
+  /** Of the caller in the group; absent: they are not in it. */
+  role?: Role;
+}
+
+export interface RemoveTribeGroupRequest {
+  /** Of the tribe. */
+  conversation_id: number;
+  request_id?: string;
+  group_id?: number;
+  /** false: it goes on as an ordinary group, for invited people only. */
+  dissolve?: boolean;
+}
+
+export type RemoveTribeGroupResponse = Record<string, never>;
+
+/** SendReportRequest has either a seq or a user_id. */
+export interface SendReportRequest {
+  /** Of the tribe. */
+  conversation_id: number;
+  request_id?: string;
+  /** Id of the thread or the group that has the message; 0: it is a post. */
+  place_id?: number;
+  seq?: number;
+  user_id?: string;
+  reason?: CaseReportReason;
+  /** Up to 1,024 characters. Moderators read it. */
+  text?: string;
+}
+
+export type SendReportResponse = Record<string, never>;
+
+export interface ListReportsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListReportsResponse {
+  cases?: ReportCaseItem[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+  /** The number of cases on all pages. */
+  open?: number;
+}
+
+export interface ReportCaseItem {
+  id?: number;
+  about?: ReportCase;
+  /** As it was when it was first reported. Fetch its files with the conversation_id of the tribe, and without a seq. */
+  content?: Content;
+  /** Up to 10. */
+  reports?: CaseReport[];
+}
+
+export interface DecideReportRequest {
+  conversation_id: number;
+  request_id?: string;
+  case_id?: number;
+  /** Delete the content for everybody. false: dismiss the case. */
+  remove?: boolean;
+  /** Needed for `remove`. The author reads it. Up to 500 characters. */
+  reason?: string;
+}
+
+export type DecideReportResponse = Record<string, never>;
+
+export type RemovalNoticesRequest = Record<string, never>;
+
+export interface RemovalNoticesResponse {
+  /** At most 40 are kept. */
+  notices?: RemovalNotice[];
+}
+
 /** TribeFounded is the first event of a tribe. */
 export interface TribeFounded {
   name?: string;
+}
+
+/** TribeChanged says that Tribes.Get returns something else now. A new name, join rule or permission also comes as GroupChanged. */
+export type TribeChanged = Record<string, never>;
+
+/** TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end. */
+export interface TribeDissolving {
+  /** Unix milliseconds. */
+  ends_at?: number;
+}
+
+/** TribeRestored says that the owner has taken back the dissolution. */
+export type TribeRestored = Record<string, never>;
+
+/** TribeGroupsChanged says that the tribe has a group more or less. */
+export type TribeGroupsChanged = Record<string, never>;
+
+/** GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now. */
+export type GroupDetached = Record<string, never>;
+
+/** ReportsChanged tells the moderators of a tribe that Reports.List returns something else now. */
+export type ReportsChanged = Record<string, never>;
+
+/** ContentRemoved is in the log of a user: moderators have removed something of theirs. */
+export interface ContentRemoved {
+  notice?: RemovalNotice;
+}
+
+export type TribeRecordWhat =
+  | 'WHAT_UNSPECIFIED'
+  | 'FOUNDED'
+  /** The tribe was open. */
+  | 'JOINED'
+  | 'ADDED'
+  /** They have accepted an invitation. */
+  | 'INVITED'
+  /** They have used a link. */
+  | 'LINKED'
+  /** They have asked to join. */
+  | 'APPROVED'
+  | 'LEFT'
+  | 'REMOVED';
+
+export type ReportCaseKind =
+  | 'KIND_UNSPECIFIED'
+  | 'POST'
+  | 'COMMENT'
+  /** In a group of the tribe. */
+  | 'MESSAGE'
+  | 'PERSON';
+
+/** A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter. */
+export interface ReportCase {
+  kind?: ReportCaseKind;
+  /** Id of the thread or the group. */
+  place_id?: number;
+  seq?: number;
+  /** Only of a comment: seq of its post. */
+  post?: number;
+  /** User id; empty: the author was erased before. */
+  accused?: string;
+  /** Of the first report, in Unix milliseconds. */
+  at?: number;
+  reporters?: number;
+  /** The files that are kept for the case. */
+  refs?: string[];
+}
+
+export type CaseReportReason =
+  | 'REASON_UNSPECIFIED'
+  | 'SPAM'
+  | 'HARASSMENT'
+  | 'HATE'
+  | 'VIOLENCE'
+  | 'SEXUAL'
+  | 'CHILD_SAFETY'
+  | 'ILLEGAL'
+  | 'PRIVACY'
+  /** Against the rules of the tribe. */
+  | 'RULES'
+  | 'OTHER';
+
+/** A CaseReport is what one person has said about an open case. */
+export interface CaseReport {
+  reason?: CaseReportReason;
+  text?: string;
+}
+
+/** A RemovalNotice says that moderators have removed something of the user's. */
+export interface RemovalNotice {
+  /** Of the tribe. */
+  conversation_id?: number;
+  kind?: ReportCaseKind;
+  place_id?: number;
+  seq?: number;
+  reason?: string;
+  /** Unix milliseconds. */
+  at?: number;
 }
 
 export type Activity =

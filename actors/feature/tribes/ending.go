@@ -1,0 +1,106 @@
+package tribes
+
+import (
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+var grace = entity.NewSpan("tribe_grace", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+	About: "is how long the members of a dissolved tribe can still read it, and its owner can restore it. 7 d: most people look in once a week."})
+
+func errFrozen() error {
+	return entity.Errorf(entity.Denied, "this tribe was dissolved: nobody can join")
+}
+
+func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeResponse, error) {
+	info, err := requireOwner(tx, "dissolve the tribe")
+	if err != nil {
+		return nil, err
+	}
+	if !info.Frozen {
+		end, _ := tx.WaitUntil(tx.Latest().Add(grace.Of(tx)), grace.Of(tx), &pb.TribeGraceEndsRequest{})
+		freeze(tx, end.UnixMilli())
+		tx.Emit(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
+	}
+	t, _ := tribes.Get(tx)
+	return &pb.DissolveTribeResponse{EndsAt: t.EndsAt}, nil
+}
+
+func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse, error) {
+	info, err := requireOwner(tx, "restore the tribe")
+	if err != nil {
+		return nil, err
+	}
+	if info.Frozen {
+		tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
+		freeze(tx, 0)
+		tx.Emit(&pb.TribeRestored{})
+	}
+	return &pb.RestoreTribeResponse{}, nil
+}
+
+func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {
+	info, me, err := require(tx)
+	if err != nil {
+		return nil, err
+	}
+	return info, conversation.RequireOwner(me, act)
+}
+
+// freeze sets the end of the days of grace; 0: there are none.
+func freeze(tx *entity.Tx, endsAt int64) {
+	info, t := conversation.Info.Edit(tx), tribes.Edit(tx)
+	info.Frozen, t.EndsAt = endsAt != 0, endsAt
+	conversation.Info.Put(tx, info)
+	tribes.Put(tx, t)
+}
+
+func graceEnds(tx *entity.Tx, req *pb.TribeGraceEndsRequest) (*pb.TribeGraceEndsResponse, error) {
+	t, _ := tribes.Get(tx)
+	if t.GetEndsAt() == 0 {
+		return &pb.TribeGraceEndsResponse{}, nil
+	}
+	switch end, over := tx.WaitUntil(time.UnixMilli(t.EndsAt), grace.Of(tx), req); {
+	case over:
+		tx.Continue(&pb.DisbandRequest{})
+	case end.UnixMilli() != t.EndsAt:
+		freeze(tx, end.UnixMilli())
+		tx.EmitUnsigned(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
+	}
+	return &pb.TribeGraceEndsResponse{}, nil
+}
+
+// dissolvingAtOnce lets only the tenant end a tribe without its days of grace.
+func dissolvingAtOnce(tx *entity.Tx, _ *pb.DissolveRequest) error {
+	if _, _, err := require(tx); err == nil && !tx.Caller().IsTenant() {
+		return entity.Errorf(entity.Invalid, "a tribe gets days of grace: use Tribes.Dissolve")
+	}
+	return nil
+}
+
+// dissolved runs however a tribe, or a group of one, has come to its end.
+func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
+	if inTribe(tx) {
+		tell(tx, conversation.Of(tx).Under, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})
+	}
+	if !isTribe(tx) {
+		return nil
+	}
+	t := tribes.Edit(tx)
+	freeName(tx, t)
+	dropCover(tx, t)
+	tribes.Put(tx, &pb.Tribe{})
+	tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
+	for key := range groups.Scan(tx, nil) {
+		tell(tx, key.Conversation, &pb.DisbandRequest{})
+	}
+	groups.DeleteAll(tx, nil)
+	recordRows.DeleteAll(tx, nil)
+	recordPlaces.DeleteAll(tx, nil)
+	tx.Continue(&pb.ReportLapsesRequest{})
+	tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
+	return nil
+}

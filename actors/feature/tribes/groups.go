@@ -1,0 +1,243 @@
+package tribes
+
+import (
+	"cmp"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// A group asks its tribe before it lets somebody in, and the tribe tells all its groups who has left.
+
+const (
+	// maxGroups bounds the groups of a tribe. Each gets a tell whenever somebody leaves.
+	maxGroups = 50
+	// maxGroupsOfOne bounds those that were created by one member who is no moderator, so that there is room for others.
+	maxGroupsOfOne = 5
+	// reviewedAtOnce is the number of members that one Step looks at.
+	reviewedAtOnce = 100
+)
+
+var (
+	groups = entity.TableBy[pb.TribeGroupKey]()
+	shuts  = entity.OneRow[pb.TribeShuts]()
+)
+
+// createGroup runs on the new group.
+func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTribeGroupResponse, error) {
+	if conversation.Info.Has(tx) {
+		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a conversation")
+	}
+	if req.TribeId == 0 || req.TribeId >= 1<<entity.NumberBits || req.TribeId == tx.Self().ID {
+		return nil, entity.Errorf(entity.Invalid, "tribe_id must be the id of a tribe")
+	}
+	if _, err := entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: req.TribeId, Founding: true}); err != nil {
+		return nil, err
+	}
+	info := &pb.Conversation{
+		Type: pb.Conversation_GROUP, Under: req.TribeId, CreatedAt: tx.Now().UnixMilli(),
+		Name: req.Name, Announcement: req.Announcement, JoinRule: cmp.Or(req.JoinRule, pb.JoinRule_OPEN),
+		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
+	}
+	if err := conversation.Validate(tx.Policy(), info); err != nil {
+		return nil, err
+	}
+	conversation.Info.Put(tx, info)
+	tell(tx, req.TribeId, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID})
+	_, err := conversation.Enter(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
+	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, err
+}
+
+func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
+	m, here := conversation.Member(v, req.UserId)
+	if !here {
+		return &pb.TribeStandingResponse{}, nil
+	}
+	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.Denied(v, m).List()}, nil
+}
+
+func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {
+	if req.Founding {
+		return &pb.TribeAdmitsResponse{}, mayFound(v)
+	}
+	resp := &pb.TribeAdmitsResponse{Frozen: conversation.Of(v).GetFrozen()}
+	for _, id := range req.UserIds {
+		if _, here := conversation.Member(v, id); !here {
+			resp.Outsiders = append(resp.Outsiders, id)
+		}
+	}
+	return resp, nil
+}
+
+// mayFound returns an error if the caller cannot have another group in this tribe.
+func mayFound(v entity.Viewer) error {
+	_, me, err := require(v)
+	if err != nil {
+		return err
+	}
+	if err := conversation.RequireRight(v, me, pb.Right_SEND); err != nil {
+		return err
+	}
+	all, theirs := 0, 0
+	for _, row := range groups.Scan(v, nil) {
+		if all++; row.By == me.Number {
+			theirs++
+		}
+	}
+	switch {
+	case all >= maxGroups:
+		return entity.Errorf(entity.TooLarge, "a tribe can have at most %d groups", maxGroups)
+	case theirs >= maxGroupsOfOne && !conversation.Can(v, me, pb.Right_DELETE_MESSAGES):
+		return entity.Errorf(entity.TooLarge, "only moderators can create more than %d groups in a tribe", maxGroupsOfOne)
+	}
+	return nil
+}
+
+// requireInsiders runs on a group. It returns an error unless its tribe lets all these people in.
+func requireInsiders(tx *entity.Tx, users []string) error {
+	said, err := askTribe(tx, users)
+	switch {
+	case err != nil:
+		return err
+	case len(said.Outsiders) > 0 && said.Outsiders[0] == tx.Caller().User:
+		return conversation.NotHere()
+	case len(said.Outsiders) > 0:
+		return entity.Errorf(entity.Denied, "this group is only for members of its tribe, and %s is not one", said.Outsiders[0])
+	case said.Frozen:
+		return errFrozen()
+	}
+	return nil
+}
+
+// askTribe asks who is no member of the tribe. A ban can come between the question and this Step. Then the
+// question is another one, too.
+func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
+	since, _ := shuts.Get(tx)
+	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).Under, UserIds: users, Shuts: since.GetCount()})
+}
+
+// inviting refuses invitations that nobody could accept. It leaves all other refusals to Groups.Invite.
+func inviting(tx *entity.Tx, req *pb.InviteRequest) error {
+	_, here := conversation.Member(tx, tx.Caller().User)
+	if !here || !inTribe(tx) || len(req.UserIds) > conversation.MaxInvites.Of(tx) {
+		return nil
+	}
+	for _, id := range req.UserIds {
+		if !entity.ValidUserID(id) {
+			return nil
+		}
+	}
+	return requireInsiders(tx, append([]string{tx.Caller().User}, req.UserIds...))
+}
+
+// inTribe reports whether this is a group of a tribe.
+func inTribe(v entity.Viewer) bool {
+	info := conversation.Of(v)
+	return info.GetType() == pb.Conversation_GROUP && info.Under != 0
+}
+
+func takingOut(tx *entity.Tx, _ *pb.TakeOutRequest) error {
+	shut(tx)
+	return nil
+}
+
+// shut makes the answers of the tribe useless that are on their way to this group.
+func shut(tx *entity.Tx) {
+	if inTribe(tx) {
+		row := shuts.Edit(tx)
+		row.Count++
+		shuts.Put(tx, row)
+	}
+}
+
+// adopt runs on the tribe, which has the last word about a new group.
+func adopt(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupResponse, error) {
+	switch key := (pb.TribeGroupKey{Conversation: req.GroupId}); {
+	case req.Ended && groups.Has(tx, key):
+		groups.Delete(tx, key)
+		tx.Signal(&pb.TribeGroupsChanged{})
+	case req.Ended:
+	case mayFound(tx) != nil:
+		tell(tx, req.GroupId, &pb.DisbandRequest{})
+	default:
+		me, _ := conversation.Member(tx, tx.Caller().User)
+		groups.Put(tx, key, &pb.TribeGroup{By: me.Number})
+		tell(tx, req.GroupId, &pb.ReviewTribeGroupRequest{})
+		tx.Signal(&pb.TribeGroupsChanged{})
+	}
+	return &pb.AdoptTribeGroupResponse{}, nil
+}
+
+func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGroupResponse, error) {
+	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	if err != nil || !inTribe(tx) {
+		return &pb.ReviewTribeGroupResponse{}, err
+	}
+	page, cursor := conversation.MembersAfter(tx, after, limit)
+	said, err := askTribe(tx, page)
+	for _, id := range said.GetOutsiders() {
+		tx.Continue(&pb.TakeOutRequest{User: user.PersonOf(tx, id).Number})
+	}
+	if shut(tx); cursor != "" {
+		tx.Continue(&pb.ReviewTribeGroupRequest{Cursor: cursor})
+	}
+	return &pb.ReviewTribeGroupResponse{}, err
+}
+
+func listGroups(v *entity.View, _ *pb.TribeGroupsRequest) (*pb.TribeGroupsResponse, error) {
+	_, me, err := require(v)
+	if err != nil {
+		return nil, err
+	}
+	var each []*pb.TribeGroupCardRequest
+	for key := range groups.Scan(v, nil) {
+		each = append(each, &pb.TribeGroupCardRequest{ConversationId: key.Conversation})
+	}
+	resp, all := &pb.TribeGroupsResponse{}, conversation.Can(v, me, pb.Right_DELETE_MESSAGES)
+	for _, one := range entity.AskAll[*pb.TribeGroupCard](v, each) {
+		if g := one.Reply; one.Err == nil && (all || g.Role != pb.Role_ROLE_UNSPECIFIED || g.JoinRule != pb.JoinRule_INVITED) {
+			resp.Groups = append(resp.Groups, g)
+		}
+	}
+	return resp, nil
+}
+
+func groupCard(v *entity.View, req *pb.TribeGroupCardRequest) (*pb.TribeGroupCard, error) {
+	info := conversation.Of(v)
+	if !inTribe(v) || info.DissolvedAt != 0 {
+		return nil, conversation.NotHere()
+	}
+	me, _ := conversation.Member(v, v.Caller().User)
+	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil
+}
+
+func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTribeGroupResponse, error) {
+	if err := requireModerator(tx); err != nil {
+		return nil, err
+	}
+	key := pb.TribeGroupKey{Conversation: req.GroupId}
+	if !groups.Has(tx, key) {
+		return nil, entity.Errorf(entity.NotFound, "this tribe has no such group")
+	}
+	groups.Delete(tx, key)
+	if req.Dissolve {
+		tell(tx, req.GroupId, &pb.DisbandRequest{})
+	} else {
+		tell(tx, req.GroupId, &pb.DetachTribeGroupRequest{})
+	}
+	tx.Signal(&pb.TribeGroupsChanged{})
+	return &pb.RemoveTribeGroupResponse{}, nil
+}
+
+// detach closes the group, because it was open only to the tribe.
+func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupResponse, error) {
+	if info := conversation.Info.Edit(tx); inTribe(tx) && info.DissolvedAt == 0 {
+		info.Under, info.JoinRule = 0, pb.JoinRule_INVITED
+		conversation.Info.Put(tx, info)
+		shuts.Delete(tx)
+		tx.EmitUnsigned(&pb.GroupDetached{})
+	}
+	return &pb.DetachTribeGroupResponse{}, nil
+}

@@ -1,0 +1,323 @@
+package tribes
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const day = 24 * time.Hour
+
+// maxRecords bounds the records of one person in one tribe. Older ones go, so that joining and leaving cannot fill the disk.
+const maxRecords = 20
+
+var (
+	maxOwned = entity.NewCount("max_tribes_owned", 10, entity.Setting[int]{Unit: "tribes", Least: 0, Most: 1000,
+		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
+	maxJoined = entity.NewCount("max_tribes_joined", 100, entity.Setting[int]{Unit: "tribes", Least: 1, Most: 1000,
+		About: "bounds the tribes that one person is in. 100, as in Discord."})
+	recordLife = entity.NewSpan("tribe_record_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
+		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
+)
+
+var (
+	ownTribes    = entity.TableBy[pb.OwnTribeKey]()
+	recordRows   = entity.TableBy[pb.TribeRecordKey]()
+	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
+)
+
+// entered runs when people come into a tribe or one of its groups, by whichever door.
+func entered(tx *entity.Tx, users []string) error {
+	if !isTribe(tx) {
+		return requireInsiders(tx, users)
+	}
+	if conversation.Of(tx).Frozen {
+		return errFrozen()
+	}
+	for _, id := range users {
+		m, _ := conversation.Member(tx, id)
+		founds := m.Role == pb.Role_OWNER
+		if id == tx.Caller().User { // Others must not learn how many tribes somebody has: see belongs.
+			if err := requireRoom(tx, id, founds); err != nil {
+				return err
+			}
+		}
+		tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+		record(tx, m.Number, arrival(m))
+		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
+	}
+	return nil
+}
+
+func requireRoom(tx *entity.Tx, id string, founds bool) error {
+	has, err := entity.Ask[*pb.RoomForTribeResponse](tx, &pb.RoomForTribeRequest{UserId: id})
+	switch {
+	case err != nil:
+		return err
+	case founds && !has.ToOwn:
+		return entity.Errorf(entity.TooLarge, "you can own at most %d tribes", maxOwned.Of(tx))
+	case !has.ToJoin:
+		return entity.Errorf(entity.TooLarge, "you can be in at most %d tribes; leave one first", maxJoined.Of(tx))
+	}
+	return nil
+}
+
+func arrival(m *pb.Member) *pb.TribeRecord {
+	switch {
+	case m.Role == pb.Role_OWNER:
+		return &pb.TribeRecord{What: pb.TribeRecord_FOUNDED}
+	case m.Added:
+		return &pb.TribeRecord{What: pb.TribeRecord_ADDED, By: m.AddedBy}
+	}
+	return &pb.TribeRecord{What: pb.TribeRecord_JOINED}
+}
+
+func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
+	leaving(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_LEFT})
+	return nil
+}
+
+func memberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
+	if isTribe(tx) {
+		by, _ := conversation.Member(tx, tx.Caller().User)
+		leaving(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_REMOVED, By: by.GetNumber()})
+	}
+	return nil
+}
+
+// leaving runs while the person still counts as a member. A tribe, or a group of one, ends with its last member.
+func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
+	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.Under != 0) {
+		tx.Continue(&pb.DisbandRequest{})
+	}
+	if !isTribe(tx) {
+		return
+	}
+	m, _ := conversation.Member(tx, id)
+	record(tx, m.Number, row)
+	tx.TellAt(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	for key := range groups.Scan(tx, nil) {
+		tell(tx, key.Conversation, &pb.TakeOutRequest{User: user.PersonOf(tx, id).Number, Expelled: row.What == pb.TribeRecord_REMOVED})
+	}
+}
+
+func recordsTimer(member uint32) entity.Key { return entity.Key(nil).U32(member) }
+
+func record(tx *entity.Tx, member uint32, row *pb.TribeRecord) {
+	dropRecords(tx, member, maxRecords-1)
+	last := counts.Edit(tx)
+	last.Record++
+	counts.Put(tx, last)
+	row.At = tx.Now().UnixMilli()
+	recordRows.Put(tx, pb.TribeRecordKey{Member: member, Record: last.Record}, row)
+	recordPlaces.Put(tx, pb.TribeRecordPlaceKey{Record: last.Record}, &pb.TribeRecordPlace{Member: member})
+}
+
+// dropRecords deletes the records of a member, except some of the latest.
+func dropRecords(tx *entity.Tx, member uint32, keep int) {
+	var keys []pb.TribeRecordKey
+	for key := range recordRows.Scan(tx, pb.TribeRecordByMember(member)) {
+		keys = append(keys, key)
+	}
+	for _, key := range keys[:max(0, len(keys)-keep)] {
+		recordRows.Delete(tx, key)
+		recordPlaces.Delete(tx, pb.TribeRecordPlaceKey{Record: key.Record})
+	}
+}
+
+func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecordsEndResponse, error) {
+	last := int64(0)
+	for _, row := range recordRows.Scan(tx, pb.TribeRecordByMember(req.Member)) {
+		last = row.At
+	}
+	if wait := time.UnixMilli(last).Add(recordLife.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordLife.Of(tx) { // The timer has run early.
+		tx.TellAt(recordsTimer(req.Member), tx.Now().Add(wait), req)
+	} else {
+		dropRecords(tx, req.Member, 0)
+	}
+	return &pb.TribeRecordsEndResponse{}, nil
+}
+
+func records(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecordsResponse, error) {
+	me, err := conversation.RequireReader(v)
+	if err != nil {
+		return nil, err
+	}
+	if req.UserId == "" || req.UserId != me.UserId {
+		if _, me, err = require(v); err != nil {
+			return nil, err
+		}
+		if err := conversation.RequireRight(v, me, pb.Right_SEE_LOG); err != nil {
+			return nil, err
+		}
+	}
+	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.TribeRecordsResponse{}
+	resp.Records, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.TribeRecordItem) bool) {
+		for key := range recordsBefore(v, req.UserId, cmp.Or(before, math.MaxUint64)) {
+			row, _ := recordRows.Get(v, key)
+			if !yield(key.Record, &pb.TribeRecordItem{UserId: conversation.Name(v, key.Member), What: row.GetWhat(), At: row.GetAt(), By: conversation.Name(v, row.GetBy())}) {
+				return
+			}
+		}
+	}, limit, func(record uint64) uint64 { return record })
+	return resp, nil
+}
+
+// recordsBefore yields the keys of the records of a user, or of everybody, the latest first.
+func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRecordKey] {
+	return func(yield func(pb.TribeRecordKey) bool) {
+		if id == "" {
+			for key, place := range recordPlaces.ScanBefore(v, pb.TribeRecordPlaceKey{Record: before}) {
+				if !yield(pb.TribeRecordKey{Member: place.Member, Record: key.Record}) {
+					return
+				}
+			}
+			return
+		}
+		m, _ := conversation.Member(v, id)
+		for key := range recordRows.ScanBefore(v, pb.TribeRecordKey{Member: m.GetNumber(), Record: before}) {
+			if key.Member != m.GetNumber() || !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// forgotten runs after groups has let an erased person leave.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	if !known || !isTribe(tx) {
+		return nil
+	}
+	dropRecords(tx, m.Number, 0)
+	tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+	if t := tribes.Edit(tx); t.CoverBy == m.Number {
+		dropCover(tx, t)
+		tribes.Put(tx, t)
+		tx.EmitUnsigned(&pb.TribeChanged{})
+	}
+	closeCasesOf(tx, m.UserId)
+	return nil
+}
+
+// handingOver refuses to give a tribe to a member who has enough. It runs before the caller has been checked.
+func handingOver(tx *entity.Tx, req *pb.SetRoleRequest) error {
+	_, me, err := require(tx)
+	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER || req.Role != pb.Role_OWNER || req.UserId == me.UserId {
+		return nil
+	}
+	has, err := entity.Ask[*pb.RoomForTribeResponse](tx, &pb.RoomForTribeRequest{UserId: req.UserId})
+	if err == nil && !has.ToOwn {
+		return entity.Errorf(entity.Denied, "this person cannot be given a role")
+	}
+	return err
+}
+
+func roleChanged(tx *entity.Tx, e *pb.RoleChanged) error {
+	if isTribe(tx) {
+		tx.Tell(entity.User(tx.Self().Tenant, e.UserId), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: e.Role == pb.Role_OWNER})
+	}
+	return nil
+}
+
+// The rest runs on users.
+
+func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	const mostCards = 100 // With names and blurs they stay below entity.MaxPageBytes.
+	resp := &pb.ListTribesResponse{}
+	var each []*pb.GetTribeRequest
+	for key := range ownTribes.ScanAfter(v, nil, pb.OwnTribeKey{Conversation: after}) {
+		if len(each) == min(limit, mostCards) {
+			resp.Cursor = entity.Cursor(each[len(each)-1].ConversationId)
+			break
+		}
+		each = append(each, &pb.GetTribeRequest{ConversationId: key.Conversation})
+	}
+	for _, one := range entity.AskAll[*pb.GetTribeResponse](v, each) {
+		if t := one.Reply; t.GetRole() != pb.Role_ROLE_UNSPECIFIED { // Otherwise a tell is on its way here.
+			resp.Tribes = append(resp.Tribes, &pb.TribeCard{
+				ConversationId: t.ConversationId, Name: t.Name, Cover: t.Cover, Visibility: t.Visibility, Members: t.Members, Role: t.Role, EndsAt: t.EndsAt,
+			})
+		}
+	}
+	return resp, nil
+}
+
+func room(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, error) {
+	return roomOf(v), nil
+}
+
+func roomOf(v entity.Viewer) *pb.RoomForTribeResponse {
+	joined, owned := 0, 0
+	for _, row := range ownTribes.Scan(v, nil) {
+		if joined++; row.Owner {
+			owned++
+		}
+	}
+	return &pb.RoomForTribeResponse{ToJoin: joined < maxJoined.Of(v), ToOwn: owned < maxOwned.Of(v)}
+}
+
+// belongs enforces the limits: who has got past them, because somebody has added them or with many calls at once, leaves again.
+func belongs(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeResponse, error) {
+	key := pb.OwnTribeKey{Conversation: req.ConversationId}
+	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
+	switch has := roomOf(tx); {
+	case !known || d.Left || !req.Fresh && !ownTribes.Has(tx, key):
+	case req.Fresh && (!has.ToJoin || req.Owner && !has.ToOwn):
+		tell(tx, req.ConversationId, &pb.TakeOutRequest{User: tx.Self().ID})
+	default:
+		ownTribes.Put(tx, key, &pb.OwnTribe{Owner: req.Owner})
+	}
+	return &pb.BelongsToTribeResponse{}, nil
+}
+
+func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
+	if key := (pb.OwnTribeKey{Conversation: e.ConversationId}); ownTribes.Has(tx, key) {
+		ownTribes.Delete(tx, key)
+	}
+	return nil
+}
+
+// check compares the rows of a tribe with each other.
+func check(v *entity.View, report func(sentence string)) {
+	t, has := tribes.Get(v)
+	info := conversation.Of(v)
+	if has != isTribe(v) {
+		report("only one of the two rows of a tribe is there")
+	}
+	if has && info.GetDissolvedAt() == 0 {
+		if (t.Claimed == "") != (info.GetVisibility() == pb.Conversation_HIDDEN) {
+			report("the tribe is hidden and has taken a name, or is shown without one")
+		}
+		if (t.EndsAt != 0) != info.GetFrozen() {
+			report("the tribe is frozen without an end, or has an end and is not frozen")
+		}
+	}
+	var ids []uint64
+	for key := range cases.Scan(v, nil) {
+		ids = append(ids, key.Id)
+	}
+	for key := range copies.Scan(v, nil) {
+		if !slices.Contains(ids, key.Id) {
+			report("the copy of something that was reported has outlived its case")
+		}
+	}
+}

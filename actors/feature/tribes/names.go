@@ -1,0 +1,104 @@
+package tribes
+
+import (
+	"encoding/hex"
+	"strings"
+	"unicode"
+
+	"github.com/mtibben/confusables"
+	"golang.org/x/text/unicode/norm"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// All names that look alike have one entity, which knows the tribe that has them. Hidden tribes take no names, so
+// a refusal never betrays one. A tribe asks first, and then claims. If another one has come in between, it is hidden.
+
+var names = entity.OneRow[pb.TribeName]()
+
+// takeName makes the tribe have the name that it needs now, if any, and no other.
+func takeName(tx *entity.Tx, info *pb.Conversation) error {
+	name := ""
+	if info.Visibility != pb.Conversation_HIDDEN {
+		name = "tribe " + hex.EncodeToString(tx.Seal("tribe names", skeleton(info.Name))[:16]) // The space keeps it apart from usernames.
+	}
+	t := tribes.Edit(tx)
+	if name == t.Claimed {
+		return nil
+	}
+	freeName(tx, t)
+	if name != "" {
+		has, err := entity.Ask[*pb.TribeNameHolderResponse](tx, &pb.TribeNameHolderRequest{Name: name})
+		if err != nil {
+			return err
+		}
+		if has.ConversationId != 0 && has.ConversationId != tx.Self().ID {
+			return entity.Errorf(entity.Conflict, "another tribe has a name that looks like this one; choose another name, or keep the tribe hidden")
+		}
+		t.Claimed = name
+		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.ClaimTribeNameRequest{ConversationId: tx.Self().ID, Name: name})
+	}
+	tribes.Put(tx, t)
+	return nil
+}
+
+func freeName(tx *entity.Tx, t *pb.Tribe) {
+	if t.Claimed != "" {
+		tx.Tell(entity.Name(tx.Self().Tenant, t.Claimed), &pb.ClaimTribeNameRequest{ConversationId: tx.Self().ID, Ended: true})
+		t.Claimed = ""
+	}
+}
+
+// skeleton returns the same for names that people could take for each other: by Unicode's table of confusable characters
+// (UTS 39), and without case, spaces, punctuation, accents and what cannot be seen.
+//
+// Letters are compared as capitals: Cyrillic "В" looks like "B", but "в" not like "b". The first turn finds small
+// letters that look alike only as they are, such as Greek "ν" and "v".
+func skeleton(name string) string {
+	name = confusables.Skeleton(norm.NFKC.String(name))
+	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(name)))
+	name = strings.Map(func(r rune) rune {
+		const blankBraille, lastAccent = '\u2800', '\u036f' // Later marks are the vowels of other scripts.
+		if r == blankBraille || unicode.IsMark(r) && r <= lastAccent ||
+			unicode.In(r, unicode.Z, unicode.P, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) {
+			return -1
+		}
+		return r
+	}, name)
+	return strings.NewReplacer("I", "L", "M", "RN").Replace(name) // The table has these for one case only.
+}
+
+func holder(v *entity.View, _ *pb.TribeNameHolderRequest) (*pb.TribeNameHolderResponse, error) {
+	row, _ := names.Get(v)
+	return &pb.TribeNameHolderResponse{ConversationId: row.GetConversationId()}, nil
+}
+
+func claim(tx *entity.Tx, req *pb.ClaimTribeNameRequest) (*pb.ClaimTribeNameResponse, error) {
+	row, taken := names.Get(tx)
+	switch own := row.GetConversationId() == req.ConversationId; {
+	case req.Ended && own:
+		names.Delete(tx)
+	case req.Ended || own:
+	case taken:
+		tell(tx, req.ConversationId, &pb.TribeNameLostRequest{Name: req.Name})
+	default:
+		names.Put(tx, &pb.TribeName{ConversationId: req.ConversationId})
+	}
+	return &pb.ClaimTribeNameResponse{}, nil
+}
+
+func lost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostResponse, error) {
+	was, _ := tribes.Get(tx)
+	if was.GetClaimed() != req.Name {
+		return &pb.TribeNameLostResponse{}, nil
+	}
+	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), tribes.Edit(tx)
+	info.Visibility, info.JoinRule, t.NameLost = pb.Conversation_HIDDEN, pb.JoinRule_INVITED, true
+	freeName(tx, t) // It may have asked again meanwhile, and got it.
+	conversation.Info.Put(tx, info)
+	tribes.Put(tx, t)
+	announce(tx, old, was)
+	return &pb.TribeNameLostResponse{}, nil
+}

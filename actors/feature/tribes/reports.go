@@ -1,0 +1,192 @@
+package tribes
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxReportChars bounds the text of a report, as in Telegram.
+	maxReportChars = 1024
+	// maxNotices bounds the notices of one person, so that all fit into one reply.
+	maxNotices = 40
+)
+
+var (
+	maxReports = entity.NewCount("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Least: 1, Most: 200,
+		About: "bounds what one person can report to the moderators of tribes in a day. 50: enough for a wave of spam."})
+	reportLife = entity.NewSpan("report_life", 30*day, entity.Setting[time.Duration]{Least: day, Most: 180 * day,
+		About: "is how long a report waits for the moderators of a tribe, how long its sender cannot repeat it, and how long " +
+			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
+)
+
+var (
+	sentReports = entity.TableBy[pb.SentReportKey]()
+	rations     = entity.OneRow[pb.ReportRation]()
+	notices     = entity.TableBy[pb.RemovalNoticeKey]()
+)
+
+// report runs on the tribe. Strangers can report, too, what it shows to them.
+func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, error) {
+	found, err := look(tx, req)
+	if err != nil {
+		return nil, err
+	}
+	about := found.About
+	switch {
+	case about.Accused == tx.Caller().User:
+		return nil, entity.Errorf(entity.Invalid, "you cannot report yourself")
+	case req.Reason == 0 || pb.CaseReport_Reason_name[int32(req.Reason)] == "":
+		return nil, entity.Errorf(entity.Invalid, "a report needs a reason")
+	}
+	if err := validateText("the text of a report", req.Text, maxReportChars); err != nil {
+		return nil, err
+	}
+	object := objectOf(tx, about)
+	switch may, err := entity.Ask[*pb.MaySendReportResponse](tx, &pb.MaySendReportRequest{Object: object}); {
+	case err != nil:
+		return nil, err
+	case may.Repeated:
+		return &pb.SendReportResponse{}, nil
+	case may.UsedUp:
+		return nil, entity.Errorf(entity.TooLarge, "you have reported a lot today; try again later")
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
+	return &pb.SendReportResponse{}, file(tx, found, &pb.CaseReport{Reason: req.Reason, Text: req.Text})
+}
+
+// look returns what a report is about, if the caller can see it.
+func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
+	switch info := conversation.Of(tx); {
+	case (req.Seq == 0) == (req.UserId == "") || req.Seq == 0 && req.PlaceId != 0:
+		return nil, entity.Errorf(entity.Invalid, "report either a message, by its seq, or a member, by their user_id")
+	case req.PlaceId >= 1<<entity.NumberBits || req.PlaceId == tx.Self().ID:
+		return nil, entity.Errorf(entity.Invalid, "place_id must be the id of a thread or a group, or 0 for a post")
+	case !isTribe(tx) || info.DissolvedAt != 0:
+		return nil, conversation.NotHere()
+	case req.Seq == 0:
+		if _, _, err := require(tx); err != nil {
+			return nil, err
+		}
+		if _, here := conversation.Member(tx, req.UserId); !here {
+			return nil, entity.Errorf(entity.NotFound, "this person is not a member of this tribe")
+		}
+		return &pb.QuoteReportedResponse{About: &pb.ReportCase{Kind: pb.ReportCase_PERSON, Accused: req.UserId}}, nil
+	}
+	found, err := lookAtMessage(tx, req)
+	if err != nil {
+		if _, here := conversation.Member(tx, tx.Caller().User); !here {
+			return nil, conversation.NotHere()
+		}
+		return nil, err
+	}
+	if m, _ := conversation.Member(tx, found.About.Accused); m == nil && found.About.Accused != "" { // They are being erased.
+		return nil, conversation.Revoked(req.Seq)
+	}
+	return found, nil
+}
+
+func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
+	if req.PlaceId == 0 {
+		return copyOf(tx, &pb.ReportCase{Kind: pb.ReportCase_POST, Seq: req.Seq})
+	}
+	return entity.Ask[*pb.QuoteReportedResponse](tx, &pb.QuoteReportedRequest{ConversationId: req.PlaceId, Seq: req.Seq, TribeId: tx.Self().ID})
+}
+
+// quote runs on a thread or a group.
+func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
+	if _, err := conversation.RequireReader(v); err != nil || conversation.Of(v).GetUnder() != req.TribeId {
+		return nil, conversation.NotHere()
+	}
+	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
+	if inTribe(v) {
+		about.Kind = pb.ReportCase_MESSAGE
+	}
+	return copyOf(v, about)
+}
+
+// copyOf completes a case about a message of this conversation.
+func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, error) {
+	event, message, err := conversation.Message(v, about.Seq)
+	switch {
+	case err != nil:
+		return nil, err
+	case message.Revoked:
+		return nil, conversation.Revoked(about.Seq)
+	}
+	about.Accused = event.By
+	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
+		return &pb.QuoteReportedResponse{About: about}, nil
+	}
+	if !message.Content.GetImage().GetOnce() {
+		about.Refs = conversation.Files(message.Content)
+	}
+	return &pb.QuoteReportedResponse{About: about, Content: message.Content}, nil
+}
+
+// objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
+func objectOf(v entity.Viewer, about *pb.ReportCase) uint64 {
+	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq)
+	if about.Seq == 0 {
+		m, _ := conversation.Member(v, about.Accused)
+		what = fmt.Sprint(v.Self().ID, m.GetNumber())
+	}
+	return binary.BigEndian.Uint64(v.Seal("reported objects", what)) >> (64 - entity.NumberBits)
+}
+
+// The rest runs on users.
+
+func mayReport(v *entity.View, req *pb.MaySendReportRequest) (*pb.MaySendReportResponse, error) {
+	ration, _ := rations.Get(v)
+	return &pb.MaySendReportResponse{
+		Repeated: sentReports.Has(v, pb.SentReportKey{Object: req.Object}),
+		UsedUp:   user.Ration(maxReports.Of(v)).UsedUp(v.Now(), ration.GetCountsUntil()),
+	}, nil
+}
+
+func reported(tx *entity.Tx, req *pb.ReportSentRequest) (*pb.ReportSentResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.Report.ConversationId))
+	ration, row := rations.Edit(tx), req.Report.CloneVT()
+	ration.CountsUntil, row.At = user.Ration(maxReports.Of(tx)).Use(tx.Now(), ration.CountsUntil), tx.Now().UnixMilli()
+	rations.Put(tx, ration)
+	sentReports.Put(tx, pb.SentReportKey{Object: req.Object}, row)
+	return &pb.ReportSentResponse{}, nil
+}
+
+func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalResponse, error) {
+	if !user.Accounts.Has(tx) {
+		return &pb.NotifyRemovalResponse{}, nil
+	}
+	var keys []pb.RemovalNoticeKey
+	for key := range notices.Scan(tx, nil) {
+		keys = append(keys, key)
+	}
+	for _, key := range keys[:max(0, len(keys)+1-maxNotices)] {
+		notices.Delete(tx, key)
+	}
+	row := req.Notice.CloneVT()
+	row.At = tx.Now().UnixMilli()
+	notices.Put(tx, pb.RemovalNoticeKey{Notice: tx.Emit(&pb.ContentRemoved{Notice: row})}, row)
+	return &pb.NotifyRemovalResponse{}, nil
+}
+
+func listNotices(v *entity.View, _ *pb.RemovalNoticesRequest) (*pb.RemovalNoticesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.RemovalNoticesResponse{}
+	for _, row := range notices.ScanBefore(v, pb.RemovalNoticeKey{Notice: math.MaxUint64}) {
+		resp.Notices = append(resp.Notices, row)
+	}
+	return resp, nil
+}
