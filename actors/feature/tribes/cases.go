@@ -72,21 +72,20 @@ func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) 
 		copies.Put(tx, key, &pb.CaseCopy{Content: content})
 	}
 	conversation.Reserve(tx, about.Refs, false)
-	tx.TellAt(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
+	tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
 	return key.Id
 }
 
 func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 	var they []uint64
-	hears := func(number uint64) {
-		if m, _ := conversation.Members.Get(tx, pb.MemberKey{User: number}); m.UserId != about.Accused && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
-			they = append(they, number)
+	for m := range conversation.Moderators(tx) {
+		if m.UserId != about.Accused && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
+			they = append(they, user.PersonOf(tx, m.UserId).Number)
 		}
 	}
-	for key := range conversation.Admins.Scan(tx, nil) {
-		hears(key.User)
+	if len(they) > 0 {
+		tx.SignalUnsigned(they, &pb.ReportsChanged{})
 	}
-	tx.SignalUnsigned(they, &pb.ReportsChanged{})
 }
 
 // mayJudge reports whether a case is not about the caller.
@@ -169,6 +168,8 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 	if err := user.ValidateReason(reason); err != nil {
 		return err
 	}
+	// A dismissal is not in the admin log, where a moderator would read that they were reported.
+	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REPORT_DECIDED, UserId: c.Accused, Name: reason})
 	if c.PlaceId == 0 {
 		conversation.TakeBack(tx, c.Seq)
 	} else {
@@ -220,7 +221,7 @@ func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse
 	key := pb.ReportCaseKey{Id: req.CaseId}
 	if c, ok := cases.Get(tx, key); ok {
 		if end := tx.CaughtUp(c.At).Add(reportLife.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
-			tx.TellAt(key.AppendTo(nil), end, req)
+			tx.TellAtUnsigned(key.AppendTo(nil), end, req)
 		} else {
 			closeCase(tx, key.Id, c)
 		}

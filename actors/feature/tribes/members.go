@@ -33,8 +33,17 @@ var (
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
 
+var arrivals = [...]pb.TribeRecord_What{
+	pb.Admission_HOW_UNSPECIFIED: pb.TribeRecord_FOUNDED,
+	pb.Admission_ADDED:           pb.TribeRecord_ADDED,
+	pb.Admission_OPEN:            pb.TribeRecord_JOINED,
+	pb.Admission_INVITATION:      pb.TribeRecord_INVITED,
+	pb.Admission_LINK:            pb.TribeRecord_LINKED,
+	pb.Admission_APPROVED:        pb.TribeRecord_APPROVED,
+}
+
 // entered runs when people come into a tribe or one of its groups, by whichever door.
-func entered(tx *entity.Tx, users []string) error {
+func entered(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
 		return requireInsiders(tx, users)
 	}
@@ -50,7 +59,7 @@ func entered(tx *entity.Tx, users []string) error {
 			}
 		}
 		tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
-		record(tx, m.Number, arrival(m))
+		record(tx, m.Number, &pb.TribeRecord{What: arrivals[m.How], By: by})
 		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
 	}
 	return nil
@@ -67,16 +76,6 @@ func requireRoom(tx *entity.Tx, id string, founds bool) error {
 		return entity.Errorf(entity.TooLarge, "you can be in at most %d tribes; leave one first", maxJoined.Of(tx))
 	}
 	return nil
-}
-
-func arrival(m *pb.Member) *pb.TribeRecord {
-	switch {
-	case m.Role == pb.Role_OWNER:
-		return &pb.TribeRecord{What: pb.TribeRecord_FOUNDED}
-	case m.Added:
-		return &pb.TribeRecord{What: pb.TribeRecord_ADDED, By: m.AddedBy}
-	}
-	return &pb.TribeRecord{What: pb.TribeRecord_JOINED}
 }
 
 func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
@@ -102,7 +101,7 @@ func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	}
 	m, _ := conversation.Member(tx, id)
 	record(tx, m.Number, row)
-	tx.TellAt(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	tx.TellAtUnsigned(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
 	for key := range groups.Scan(tx, nil) {
 		tell(tx, key.Conversation, &pb.TakeOutRequest{User: user.PersonOf(tx, id).Number, Expelled: row.What == pb.TribeRecord_REMOVED})
 	}
@@ -138,7 +137,7 @@ func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecords
 		last = row.At
 	}
 	if wait := time.UnixMilli(last).Add(recordLife.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordLife.Of(tx) { // The timer has run early.
-		tx.TellAt(recordsTimer(req.Member), tx.Now().Add(wait), req)
+		tx.TellAtUnsigned(recordsTimer(req.Member), tx.Now().Add(wait), req)
 	} else {
 		dropRecords(tx, req.Member, 0)
 	}

@@ -109,7 +109,7 @@ func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse,
 		Type: pb.Conversation_TRIBE, CreatedAt: tx.Now().UnixMilli(), Name: req.Name,
 		Visibility: pb.Conversation_HIDDEN, JoinRule: pb.JoinRule_INVITED,
 		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
-		Roles: []*pb.CustomRole{{Id: 1, Name: "Moderator", Allows: []pb.Right_Kind{
+		LastRole:    1, Roles: []*pb.CustomRole{{Id: 1, Name: "Moderator", Allows: []pb.Right_Kind{
 			pb.Right_PIN, pb.Right_APPROVE, pb.Right_DELETE_MESSAGES, pb.Right_RESTRICT, pb.Right_BAN, pb.Right_SEE_LOG,
 		}}},
 	})
@@ -153,7 +153,7 @@ func shownToStranger(v *entity.View, link string) bool {
 	case info.Visibility != pb.Conversation_HIDDEN:
 		return true
 	}
-	_, err := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: v.Self().ID})
+	_, err := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: v.Self().ID, Link: link})
 	return err == nil
 }
 
@@ -172,6 +172,11 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 			return nil, err
 		}
 	}
+	wanted := old.Permissions.CloneVT()
+	conversation.Permit(wanted, req.Permissions)
+	if err := conversation.RequirePermitter(tx, me, wanted); err != nil {
+		return nil, err
+	}
 	was, _ := tribes.Get(tx)
 	if err := apply(tx, req); err != nil {
 		return nil, err
@@ -183,14 +188,23 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 // announce emits what has changed since the tribe had these rows.
 func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 	info := conversation.Of(tx)
+	t, _ := tribes.Get(tx)
+	conversation.AuditSettings(tx, old, info)
+	conversation.AuditSetting(tx, "visibility", old.Visibility.String(), info.Visibility.String())
+	for _, text := range [][3]string{
+		{"description", was.Description, t.Description}, {"rules", was.Rules, t.Rules}, {"question", was.Question, t.Question},
+		{"tags", strings.Join(was.Tags, ", "), strings.Join(t.Tags, ", ")}, {"home", was.Home, t.Home},
+	} {
+		conversation.AuditSetting(tx, text[0], text[1], text[2])
+	}
+	if !proto.Equal(was.Cover, t.Cover) { // Without its ref, which would outlive an erased owner.
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, Name: "cover"})
+	}
 	if info.Name != old.Name || info.JoinRule != old.JoinRule || !proto.Equal(info.Permissions, old.Permissions) {
 		tx.Emit(&pb.GroupChanged{Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(), JoinRule: info.JoinRule})
 	}
-	if t, _ := tribes.Get(tx); !proto.Equal(t, was) || !proto.Equal(info, old) {
+	if !proto.Equal(t, was) || !proto.Equal(info, old) {
 		tx.Emit(&pb.TribeChanged{})
-	}
-	if info.Visibility < old.Visibility {
-		tx.Signal(&pb.AccessChanged{})
 	}
 }
 
@@ -232,8 +246,11 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 }
 
 func defaultJoinRule(visibility pb.Conversation_Visibility) pb.JoinRule {
-	if visibility == pb.Conversation_PUBLIC {
+	switch visibility {
+	case pb.Conversation_PUBLIC:
 		return pb.JoinRule_OPEN
+	case pb.Conversation_LISTED:
+		return pb.JoinRule_BY_REQUEST
 	}
 	return pb.JoinRule_INVITED
 }
