@@ -1,8 +1,11 @@
 package conversation
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"kith/actors/entity"
@@ -39,6 +42,22 @@ func Audit(tx *entity.Tx, act *pb.AdminAct) { audit(tx, &pb.AdminLogRow{Act: act
 func AuditSetting(tx *entity.Tx, name, from, to string) {
 	if from != to {
 		Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, Name: name, From: from, To: to})
+	}
+}
+
+// AuditSettings notes which of the settings that groups and tribes share have changed.
+func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
+	settings := func(c *pb.Conversation) [][2]string {
+		p := c.Permissions
+		return [][2]string{
+			{"name", c.Name}, {"announcement", c.Announcement}, {"history_hidden", strconv.FormatBool(c.HistoryHidden)}, {"join_rule", c.JoinRule.String()},
+			{"send", p.Send.String()}, {"invite", p.Invite.String()}, {"change_info", p.ChangeInfo.String()}, {"pin", p.Pin.String()},
+			{"withheld", strings.Trim(fmt.Sprint(p.Withheld), "[]")},
+		}
+	}
+	after := settings(to)
+	for i, before := range settings(from) {
+		AuditSetting(tx, before[0], before[1], after[i][1])
 	}
 }
 

@@ -259,7 +259,8 @@ type GetGroupResponse struct {
 	NeedsApproval bool          `protobuf:"varint,18,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // The caller is not a member, and can only use AskToJoin.
 	Requested     bool          `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`                              // They have done so, and nobody has decided yet.
 	// For so long moderators can read what a message said before it was edited or revoked; 0: they cannot. Tell members.
-	OriginalsKeptMs int64 `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
+	OriginalsKeptMs int64  `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
+	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // Of the tribe to which a group belongs; 0: none.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -423,6 +424,13 @@ func (x *GetGroupResponse) GetRequested() bool {
 func (x *GetGroupResponse) GetOriginalsKeptMs() int64 {
 	if x != nil {
 		return x.OriginalsKeptMs
+	}
+	return 0
+}
+
+func (x *GetGroupResponse) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
 	}
 	return 0
 }
@@ -3259,6 +3267,166 @@ func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
+type TakeOutRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
+	Expelled      bool                   `protobuf:"varint,2,opt,name=expelled,proto3" json:"expelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOutRequest) Reset() {
+	*x = TakeOutRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOutRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOutRequest) ProtoMessage() {}
+
+func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOutRequest.ProtoReflect.Descriptor instead.
+func (*TakeOutRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *TakeOutRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *TakeOutRequest) GetExpelled() bool {
+	if x != nil {
+		return x.Expelled
+	}
+	return false
+}
+
+type TakeOutResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOutResponse) Reset() {
+	*x = TakeOutResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOutResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOutResponse) ProtoMessage() {}
+
+func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOutResponse.ProtoReflect.Descriptor instead.
+func (*TakeOutResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+}
+
+type DisbandRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisbandRequest) Reset() {
+	*x = DisbandRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisbandRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisbandRequest) ProtoMessage() {}
+
+func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
+func (*DisbandRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+}
+
+type DisbandResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisbandResponse) Reset() {
+	*x = DisbandResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisbandResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisbandResponse) ProtoMessage() {}
+
+func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
+func (*DisbandResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+}
+
 type DissolvePageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
@@ -3268,7 +3436,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3280,7 +3448,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3293,7 +3461,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3311,7 +3479,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3491,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3504,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 // GroupCreated is the first event of a group.
@@ -3349,7 +3517,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3361,7 +3529,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3542,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3396,7 +3564,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3408,7 +3576,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3421,7 +3589,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3441,7 +3609,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3621,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3634,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3486,7 +3654,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3666,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3679,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3532,7 +3700,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3544,7 +3712,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3557,7 +3725,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3588,7 +3756,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3768,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3781,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3660,7 +3828,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3840,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3853,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -3698,7 +3866,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +3878,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +3891,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3744,7 +3912,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +3924,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +3937,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3789,7 +3957,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +3969,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +3982,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3837,7 +4005,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3849,7 +4017,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3862,7 +4030,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3906,7 +4074,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3918,7 +4086,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3931,7 +4099,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3974,7 +4142,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3986,7 +4154,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3999,7 +4167,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4034,7 +4202,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4214,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4227,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -4087,7 +4255,7 @@ type GroupRations struct {
 
 func (x *GroupRations) Reset() {
 	*x = GroupRations{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4099,7 +4267,7 @@ func (x *GroupRations) String() string {
 func (*GroupRations) ProtoMessage() {}
 
 func (x *GroupRations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4112,7 +4280,7 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
 func (*GroupRations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GroupRations) GetInvitedUntil() int64 {
@@ -4150,7 +4318,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xd5\x05\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xf0\x05\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
@@ -4174,7 +4342,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\brequests\x18\x11 \x01(\rR\brequests\x12%\n" +
 	"\x0eneeds_approval\x18\x12 \x01(\bR\rneedsApproval\x12\x1c\n" +
 	"\trequested\x18\x13 \x01(\bR\trequested\x12*\n" +
-	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMsJ\x04\b\r\x10\x0e\"\x84\x01\n" +
+	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMs\x12\x19\n" +
+	"\btribe_id\x18\x15 \x01(\x04R\atribeIdJ\x04\b\r\x10\x0e\"\x84\x01\n" +
 	"\x13GroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -4350,7 +4519,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x12UndoAddingResponse\"/\n" +
 	"\x14WithdrawMinorRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x17\n" +
-	"\x15WithdrawMinorResponse\"+\n" +
+	"\x15WithdrawMinorResponse\"@\n" +
+	"\x0eTakeOutRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1a\n" +
+	"\bexpelled\x18\x02 \x01(\bR\bexpelled\"\x11\n" +
+	"\x0fTakeOutResponse\"\x10\n" +
+	"\x0eDisbandRequest\"\x11\n" +
+	"\x0fDisbandResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
 	"\x14DissolvePageResponse\".\n" +
@@ -4412,7 +4587,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fGroupRations\x12#\n" +
 	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xca%\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xe2&\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4475,7 +4650,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"UndoAdding\x12\x1a.kith.v1.UndoAddingRequest\x1a\x1b.kith.v1.UndoAddingResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
+	"\aTakeOut\x12\x17.kith.v1.TakeOutRequest\x1a\x18.kith.v1.TakeOutResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
+	"\aDisband\x12\x17.kith.v1.DisbandRequest\x1a\x18.kith.v1.DisbandResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -4490,7 +4667,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
@@ -4552,98 +4729,102 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*UndoAddingResponse)(nil),          // 57: kith.v1.UndoAddingResponse
 	(*WithdrawMinorRequest)(nil),        // 58: kith.v1.WithdrawMinorRequest
 	(*WithdrawMinorResponse)(nil),       // 59: kith.v1.WithdrawMinorResponse
-	(*DissolvePageRequest)(nil),         // 60: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),        // 61: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),                // 62: kith.v1.GroupCreated
-	(*MemberJoined)(nil),                // 63: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                  // 64: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),               // 65: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),                 // 66: kith.v1.RoleChanged
-	(*GroupChanged)(nil),                // 67: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),              // 68: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),               // 69: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),          // 70: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),             // 71: kith.v1.InvitationEnded
-	(*Ban)(nil),                         // 72: kith.v1.Ban
-	(*InvitedPerson)(nil),               // 73: kith.v1.InvitedPerson
-	(*Invitation)(nil),                  // 74: kith.v1.Invitation
-	(*Adder)(nil),                       // 75: kith.v1.Adder
-	(*GroupRations)(nil),                // 76: kith.v1.GroupRations
-	(*Permissions)(nil),                 // 77: kith.v1.Permissions
-	(JoinRule)(0),                       // 78: kith.v1.JoinRule
-	(Role)(0),                           // 79: kith.v1.Role
-	(Conversation_Type)(0),              // 80: kith.v1.Conversation.Type
-	(Right_Kind)(0),                     // 81: kith.v1.Right.Kind
-	(*CustomRole)(nil),                  // 82: kith.v1.CustomRole
-	(*Restriction)(nil),                 // 83: kith.v1.Restriction
-	(Admission_How)(0),                  // 84: kith.v1.Admission.How
-	(*MemberAttribute)(nil),             // 85: kith.v1.MemberAttribute
-	(*CreateCustomRoleRequest)(nil),     // 86: kith.v1.CreateCustomRoleRequest
-	(*ChangeCustomRoleRequest)(nil),     // 87: kith.v1.ChangeCustomRoleRequest
-	(*DeleteCustomRoleRequest)(nil),     // 88: kith.v1.DeleteCustomRoleRequest
-	(*AssignRolesRequest)(nil),          // 89: kith.v1.AssignRolesRequest
-	(*SetMemberTitleRequest)(nil),       // 90: kith.v1.SetMemberTitleRequest
-	(*SetMemberAttributesRequest)(nil),  // 91: kith.v1.SetMemberAttributesRequest
-	(*RestrictMemberRequest)(nil),       // 92: kith.v1.RestrictMemberRequest
-	(*SanctionEndsRequest)(nil),         // 93: kith.v1.SanctionEndsRequest
-	(*AskToJoinRequest)(nil),            // 94: kith.v1.AskToJoinRequest
-	(*WithdrawJoinRequestRequest)(nil),  // 95: kith.v1.WithdrawJoinRequestRequest
-	(*ListJoinRequestsRequest)(nil),     // 96: kith.v1.ListJoinRequestsRequest
-	(*DecideJoinRequestRequest)(nil),    // 97: kith.v1.DecideJoinRequestRequest
-	(*OwnJoinRequestsRequest)(nil),      // 98: kith.v1.OwnJoinRequestsRequest
-	(*NoteJoinRequestRequest)(nil),      // 99: kith.v1.NoteJoinRequestRequest
-	(*EndJoinRequestsRequest)(nil),      // 100: kith.v1.EndJoinRequestsRequest
-	(*CreateInviteLinkRequest)(nil),     // 101: kith.v1.CreateInviteLinkRequest
-	(*ListInviteLinksRequest)(nil),      // 102: kith.v1.ListInviteLinksRequest
-	(*RevokeInviteLinkRequest)(nil),     // 103: kith.v1.RevokeInviteLinkRequest
-	(*AdminLogRequest)(nil),             // 104: kith.v1.AdminLogRequest
-	(*PurgeAdminLogRequest)(nil),        // 105: kith.v1.PurgeAdminLogRequest
-	(*CreateCustomRoleResponse)(nil),    // 106: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 107: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 108: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 109: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 110: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 111: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 112: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 113: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 114: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 115: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 116: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 117: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 118: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 119: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 120: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 121: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 122: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 123: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 124: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 125: kith.v1.PurgeAdminLogResponse
+	(*TakeOutRequest)(nil),              // 60: kith.v1.TakeOutRequest
+	(*TakeOutResponse)(nil),             // 61: kith.v1.TakeOutResponse
+	(*DisbandRequest)(nil),              // 62: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),             // 63: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),         // 64: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 65: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 66: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 67: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 68: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 69: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 70: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 71: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),              // 72: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 73: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 74: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 75: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 76: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 77: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 78: kith.v1.Invitation
+	(*Adder)(nil),                       // 79: kith.v1.Adder
+	(*GroupRations)(nil),                // 80: kith.v1.GroupRations
+	(*Permissions)(nil),                 // 81: kith.v1.Permissions
+	(JoinRule)(0),                       // 82: kith.v1.JoinRule
+	(Role)(0),                           // 83: kith.v1.Role
+	(Conversation_Type)(0),              // 84: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 85: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 86: kith.v1.CustomRole
+	(*Restriction)(nil),                 // 87: kith.v1.Restriction
+	(Admission_How)(0),                  // 88: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 89: kith.v1.MemberAttribute
+	(*CreateCustomRoleRequest)(nil),     // 90: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 91: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 92: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 93: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 94: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 95: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 96: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 97: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 98: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 99: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 100: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 101: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 102: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 103: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 104: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 105: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 106: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 107: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 108: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 109: kith.v1.PurgeAdminLogRequest
+	(*CreateCustomRoleResponse)(nil),    // 110: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 111: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 112: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 113: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 114: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 115: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 116: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 117: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 118: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 119: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 120: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 121: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 122: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 123: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 124: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 125: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 126: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 127: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 128: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 129: kith.v1.PurgeAdminLogResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	77,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	78,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	77,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	78,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	79,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	80,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	81,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
-	82,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	81,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	82,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	81,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	82,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	83,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	84,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	85,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	86,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
 	6,   // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
 	6,   // 9: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	79,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	83,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
-	84,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
-	85,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	83,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	87,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	88,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	89,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
 	6,   // 14: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	74,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	78,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	37,  // 16: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	79,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	77,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	78,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	79,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	77,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	78,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	74,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	83,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	81,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	82,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	83,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	81,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	82,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	78,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,   // 24: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,   // 25: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,   // 26: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -4662,26 +4843,26 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	42,  // 39: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
 	44,  // 40: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
 	7,   // 41: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
-	86,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
-	87,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
-	88,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
-	89,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
-	90,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
-	91,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
-	92,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
-	93,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
-	94,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
-	95,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
-	96,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
-	97,  // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
-	98,  // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
-	99,  // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
-	100, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
-	101, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
-	102, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
-	103, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
-	104, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
-	105, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	90,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	91,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	92,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	93,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	94,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	95,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	96,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	97,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	98,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	99,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	100, // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	101, // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	102, // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	103, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	104, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	105, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	106, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	107, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	108, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	109, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
 	46,  // 62: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
 	21,  // 63: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
 	48,  // 64: kith.v1.Groups.MayInvite:input_type -> kith.v1.MayInviteRequest
@@ -4693,59 +4874,63 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	54,  // 70: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
 	56,  // 71: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
 	58,  // 72: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
-	60,  // 73: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 74: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 75: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,   // 76: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	10,  // 77: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	12,  // 78: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	30,  // 79: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	14,  // 80: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	16,  // 81: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	18,  // 82: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	20,  // 83: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	32,  // 84: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	34,  // 85: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	36,  // 86: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	39,  // 87: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	41,  // 88: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	43,  // 89: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	45,  // 90: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	8,   // 91: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	106, // 92: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	107, // 93: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	108, // 94: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	109, // 95: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	110, // 96: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	111, // 97: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	112, // 98: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	113, // 99: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	114, // 100: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	115, // 101: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	116, // 102: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	117, // 103: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	118, // 104: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	119, // 105: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	120, // 106: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	121, // 107: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	122, // 108: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	123, // 109: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	124, // 110: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	125, // 111: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	47,  // 112: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	22,  // 113: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	49,  // 114: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
-	51,  // 115: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
-	24,  // 116: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	26,  // 117: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	28,  // 118: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	53,  // 119: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	55,  // 120: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	57,  // 121: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	59,  // 122: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
-	61,  // 123: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	74,  // [74:124] is the sub-list for method output_type
-	24,  // [24:74] is the sub-list for method input_type
+	60,  // 73: kith.v1.Groups.TakeOut:input_type -> kith.v1.TakeOutRequest
+	62,  // 74: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	64,  // 75: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 76: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 77: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,   // 78: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	10,  // 79: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	12,  // 80: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	30,  // 81: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	14,  // 82: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	16,  // 83: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	18,  // 84: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	20,  // 85: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	32,  // 86: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	34,  // 87: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	36,  // 88: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	39,  // 89: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	41,  // 90: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	43,  // 91: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	45,  // 92: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	8,   // 93: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	110, // 94: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	111, // 95: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	112, // 96: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	113, // 97: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	114, // 98: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	115, // 99: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	116, // 100: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	117, // 101: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	118, // 102: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	119, // 103: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	120, // 104: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	121, // 105: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	122, // 106: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	123, // 107: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	124, // 108: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	125, // 109: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	126, // 110: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	127, // 111: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	128, // 112: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	129, // 113: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	47,  // 114: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	22,  // 115: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	49,  // 116: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
+	51,  // 117: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
+	24,  // 118: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	26,  // 119: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	28,  // 120: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	53,  // 121: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	55,  // 122: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	57,  // 123: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	59,  // 124: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
+	61,  // 125: kith.v1.Groups.TakeOut:output_type -> kith.v1.TakeOutResponse
+	63,  // 126: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	65,  // 127: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	76,  // [76:128] is the sub-list for method output_type
+	24,  // [24:76] is the sub-list for method input_type
 	24,  // [24:24] is the sub-list for extension type_name
 	24,  // [24:24] is the sub-list for extension extendee
 	0,   // [0:24] is the sub-list for field type_name
@@ -4766,7 +4951,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   77,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
