@@ -202,7 +202,7 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	case kind <= pb.Readers_MEMBERS:
 		kind, may = pb.Readers_MEMBERS, true
 	case kind == pb.Readers_CHOSEN:
-		kind, may = pb.Readers_MEMBERS, e.By != "" && slices.Contains(row.Chosen, r.member.Number)
+		kind, may = pb.Readers_MEMBERS, e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.Planted(r.v, entity.PostForMore))
 	default:
 		may = e.By != "" && kind != pb.Readers_ONLY_ME
 	}

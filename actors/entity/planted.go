@@ -36,6 +36,9 @@ const (
 	FileKept              // the owner of a file does not hear that a message with it is gone
 	CellShown             // others are told the cell that a phone has said, and not its area
 	MoveShownAtOnce       // others see a move at once, and not at the next tick
+	BanStopsAtThread      // somebody who was banned from a tribe still reads its comments
+	PostForMore           // a post for chosen people is shown to all members
+	PostForFewer          // a post for followers is not shown to them
 	bugs
 )
 
@@ -45,12 +48,19 @@ var bugNames = [bugs]string{
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
 	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once",
+	"ban-stops-at-thread", "post-for-more", "post-for-fewer",
 }
 
 func (b Bug) String() string { return bugNames[b] }
 
 // Planted reports whether a bug is active in this Step.
 func (tx *Tx) Planted(b Bug) bool { return tx.memory.planted == b }
+
+// Plant activates a bug of a query, before the registry is used. The simulation's model makes it, too.
+func (r *Registry) Plant(b Bug) { r.planted = b }
+
+// Planted is Tx.Planted for the bugs of queries.
+func Planted(v Viewer, b Bug) bool { return v.view().reg.planted == b }
 
 // Anywhere returns b if it is a mistake of the Step itself. Then the simulation's model makes
 // it, too, and other checks must find it.

@@ -33,6 +33,7 @@ type Registry struct {
 	defined   map[any]definition   // by definitionKey
 	followers map[string]*Follower // by name
 	secret    Secret
+	planted   Bug
 }
 
 // Keyed is the same Registry for a store that has a secret.

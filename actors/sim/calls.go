@@ -67,6 +67,7 @@ func (d *driver) next() *entity.Call {
 		{120, d.cross}, {4, d.greet}, {200, d.relabel},
 		{100, d.stroll}, {50, d.settleDown}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
 		{80, d.setOut}, {1, d.walkOn},
+		{60, d.found}, {40, d.publish}, {30, d.quarrel}, {80, d.rule},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()
@@ -158,7 +159,9 @@ func (d *driver) method() *entity.Method {
 func (d *driver) enough(method string) bool {
 	switch method {
 	case "Groups.Create":
-		return len(d.about("Groups.")) >= maxGroups
+		return len(slices.DeleteFunc(d.about("Groups."), func(t *talk) bool { return t.forum.tribe || t.forum.under != nil })) >= maxGroups
+	case "Tribes.Create":
+		return len(d.about("Tribes.")) >= maxTribes
 	case "Channels.Create":
 		return len(d.about("Channels.")) >= maxGroups/2
 	case "Groups.Dissolve":
@@ -176,6 +179,10 @@ func (d *driver) about(method string) []*talk {
 			return !t.group
 		case "Channels":
 			return !t.channel
+		case "Tribes", "Reports":
+			return !t.forum.tribe
+		case "Posts", "Comments", "Favourites", "Browsing":
+			return !t.hasPosts()
 		case "Directs":
 			return t.pair.people == nil
 		default:
@@ -188,10 +195,12 @@ func (d *driver) about(method string) []*talk {
 // those without members, because little happens there.
 func (d *driver) talks() []*talk {
 	all := slices.Collect(maps.Values(d.w.check.oracle.conversations))
-	slices.SortFunc(all, func(a, b *talk) int {
-		return cmp.Or(cmp.Compare(a.ref.Tenant, b.ref.Tenant), cmp.Compare(a.ref.ID, b.ref.ID))
-	})
+	slices.SortFunc(all, byRef)
 	return slices.DeleteFunc(all, func(t *talk) bool { return len(t.members) == 0 || t.empty() && !d.one(16) })
+}
+
+func byRef(a, b *talk) int {
+	return cmp.Or(cmp.Compare(a.ref.Tenant, b.ref.Tenant), cmp.Compare(a.ref.ID, b.ref.ID))
 }
 
 // caller usually returns a member of the conversation that the call is about. If joins is set,
@@ -242,6 +251,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 			m.Set(fd, d.scalar(fd))
 		case fd.Message() == contents:
 			m.Set(fd, protoValue(d.content()))
+		case fd.Name() == "readers" && (d.talk == nil || !d.talk.hasPosts()) && !d.one(8):
 		case depth < maxDepth && d.one(4):
 			d.fill(m.Mutable(fd).Message(), depth+1)
 		}
@@ -310,7 +320,7 @@ func (d *driver) text(field protoreflect.Name) string {
 // number returns a value for a field with an id or a seq.
 func (d *driver) number(field protoreflect.Name) uint64 {
 	switch field {
-	case "conversation_id":
+	case "conversation_id", "tribe_id":
 		return d.conversation()
 	case "via":
 		return d.via()

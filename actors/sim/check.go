@@ -117,6 +117,7 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 		}
 		return
 	}
+	c.queued.effects = append(c.queued.effects, c.oracle.posted(ref, j, out), c.oracle.lostName(ref, j, out))
 	c.queued.effects = append(c.queued.effects, c.oracle.timed(b, j, turn, out), c.oracle.forwarded(j, out), c.oracle.sided(ref, j, turn, out), c.oracle.viewing(ref, j, turn, out))
 	for _, e := range out.Events {
 		c.known[e] = cl

@@ -42,6 +42,7 @@ func Crash(run Run, features ...entity.Feature) error {
 	if err != nil {
 		return err
 	}
+	reg.Plant(run.Bug)
 	w, err := newWorld(run.Seed, reg, run.Bug, run.Trace)
 	if err != nil {
 		return err
@@ -91,6 +92,8 @@ func (d *driver) step() error {
 		return w.crash(p < 3)
 	case w.check.blind && (p < 70 || p == 96 || p == 97): // The next cases are for the oracle.
 		w.pass(time.Second)
+	case p < 10:
+		d.peek()
 	case p < 30:
 		d.look()
 	case p < 40:
@@ -190,6 +193,7 @@ func (d *driver) end() {
 	d.compareDevices()
 	d.compareFriends()
 	d.comparePages()
+	d.compareTribes()
 	d.compareNames()
 	d.compareDistricts()
 	d.compareMeetings()

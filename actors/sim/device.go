@@ -240,6 +240,11 @@ func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog
 			}
 		}
 		at = e.Seq
+		if _, veiled := body.(*pb.Veiled); veiled != (t.veils(e.Seq) && t.within(user, e.Seq)) {
+			return fmt.Sprintf("wrong %s %d: a sync has veils in place of the posts that are not for all, and of nothing else", name, e.Seq)
+		} else if veiled {
+			continue
+		}
 		if _, ok := body.(*pb.Hole); ok != !t.may(user, e.Seq) {
 			return fmt.Sprintf("wrong %s %d: may read this event = %v", name, e.Seq, t.may(user, e.Seq))
 		}
@@ -327,6 +332,12 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 		for seq, s := range t.said {
 			if seq > has.base && t.may(dev.owner.User, seq) {
 				want[seq] = s.content
+			}
+		}
+		for seq := range t.said { // Devices ask for these each time.
+			if t.veils(seq) || t.forum.wasVeiled[seq] {
+				delete(want, seq)
+				delete(has.said, seq)
 			}
 		}
 		same := maps.EqualFunc(has.said, want, func(a, b *pb.Content) bool { return proto.Equal(a, b) })

@@ -24,7 +24,9 @@ func (d *driver) erase(steps int) {
 		t, _ := w.core.Tenant(name)
 		user := d.pick(people...)
 		who := entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: devices[0]}
-		d.confide(who, entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool))
+		messages := entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool)
+		d.confide(who, messages)
+		d.confideReports(who, messages)
 		d.confideFile(who)
 		all = append(all, who)
 	}

@@ -159,6 +159,9 @@ func (d *driver) send(u *upload) {
 	for _, t := range d.talks() {
 		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && !d.one(3) {
 			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.picture(d.text("request_id"))})
+			if t.forum.tribe && !u.once {
+				d.planOwn(u.by, &pb.ChangeTribeRequest{ConversationId: t.ref.ID, Cover: &u.ref})
+			}
 		}
 	}
 	switch name := "Somebody"; {
@@ -226,7 +229,7 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// carried reports whether a message, a scheduled one or a profile has a ref.
+// carried reports whether a message, a scheduled one, a profile, a cover or a report has a ref.
 func (d *driver) carried(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
@@ -234,7 +237,7 @@ func (d *driver) carried(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "Tribe" || table == "ReportCase" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -134,6 +134,9 @@ func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
 			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Watchers, large, t.audience(e.Seq))
 	}
 	for _, user := range people {
+		if t.forum.post != 0 { // Nobody hears a thread.
+			break
+		}
 		number, may := entity.UserNumber(t.ref.Tenant, user), t.within(user, e.Seq)
 		if may && e.Ends(number) == t.within(user, e.Seq+1) {
 			o.w.fail("%s: event %d (%s) is marked as the last one for %s: %v, which is wrong", t.ref, e.Seq, e.Type.Name, user, e.Ends(number))

@@ -23,6 +23,9 @@ type oracle struct {
 	resharing map[sharer]bool
 	blocked   map[entity.Ref]map[string]bool // by the user who has blocked somebody, and by the id of the other
 
+	friends map[entity.Ref]map[string]bool // likewise
+	minors  map[entity.Ref]bool
+
 	readable   map[string]bool // the result of words after readableAt commits
 	readableAt int
 
@@ -33,6 +36,7 @@ type oracle struct {
 
 // A talk is what the oracle knows about one conversation.
 type talk struct {
+	oracle  *oracle
 	ref     entity.Ref
 	group   bool
 	hidden  bool                  // new members do not see earlier messages
@@ -67,6 +71,7 @@ type talk struct {
 	later later
 	pair  pair
 	page  page
+	forum forum
 
 	privacy privacy
 }
@@ -78,6 +83,7 @@ type saying struct {
 	by      string      // user id; empty: the event has no author
 	edited  uint64      // the seq of the last edit
 	heeding []string    // the users whom it can mention
+	replies bool        // it answers another message
 	letGo   bool        // everybody has deleted it for themselves
 }
 
@@ -86,7 +92,7 @@ func newOracle(w *world) *oracle {
 		hidden: map[entity.Ref]bool{}, deeds: map[deed]bool{}, unmatched: map[entity.Ref]bool{},
 		w: w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[sharer]bool{},
-		blocked: map[entity.Ref]map[string]bool{},
+		blocked: map[entity.Ref]map[string]bool{}, friends: map[entity.Ref]map[string]bool{}, minors: map[entity.Ref]bool{},
 	}
 }
 
@@ -94,6 +100,7 @@ func (o *oracle) talk(ref entity.Ref) *talk {
 	t := o.conversations[ref]
 	if t == nil {
 		t = &talk{
+			oracle: o, forum: newForum(),
 			ref: ref, members: map[string][]interval{}, said: map[uint64]*saying{}, gone: map[uint64]bool{},
 			changes: map[uint64]uint64{}, deleted: map[string]map[uint64]bool{},
 			roles: map[string]pb.Role{}, watching: map[string]bool{}, banned: map[string]bool{},
@@ -129,6 +136,7 @@ func (o *oracle) event(e *entity.Event) func() {
 		large := t.large
 		o.keeping(t, e, body)
 		o.learn(t, e, body)
+		o.aired(t, e, body)
 		o.heard(t, e, large && !becameLarge(e))
 		if o.resize(t); t.large && !large {
 			o.w.fail("%s: event %d (%s) makes the conversation large, so it must not be in the log", e.Ref, e.Seq, e.Type.Name)
@@ -180,7 +188,7 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
 	case *pb.MessageSent:
-		t.said[e.Seq] = &saying{content: b.Content, by: e.By}
+		t.said[e.Seq] = &saying{content: b.Content, by: e.By, replies: b.ReplyTo != 0}
 		t.hasRead(e.By, e.Seq)
 		t.answers(e.By)
 	case *pb.MessageEdited:
@@ -234,11 +242,14 @@ func (t *talk) present(user string) bool {
 
 // may reports whether the user may read an event.
 func (t *talk) may(user string, seq uint64) bool {
-	return !t.deleted[user][seq] && t.within(user, seq)
+	return !t.deleted[user][seq] && t.within(user, seq) && !t.withholds(user, seq)
 }
 
-// within is like may, but ignores what the user has deleted for themselves.
+// within is like may, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
 func (t *talk) within(user string, seq uint64) bool {
+	if t.forum.post != 0 {
+		return t.admits(user) || seq <= t.forum.wrote[user]
+	}
 	for _, in := range t.members[user] {
 		if seq >= in.from && (in.through == 0 || seq <= in.through) {
 			return true
@@ -347,8 +358,12 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 	if dev := o.devices[c.Caller]; dev != nil && dev.asked == c && res.Err != nil {
 		o.w.fail("%s of %v was refused for a device: %s", c.Method.Name, c.Req, res.Err.Msg)
 	}
-	problem := ""
+	problem := o.wrongPosts(c, res)
 	switch reply := res.Reply.(type) {
+	case *pb.ListReportsResponse, *pb.AdminLogResponse: // These keep what was deleted.
+		if problem == "" {
+			return
+		}
 	case *pb.ListDialogsResponse:
 		problem = o.wrongList(c, reply)
 	case *pb.SyncResponse:
@@ -434,6 +449,9 @@ func (o *oracle) wrongMessage(t *talk, user string, seq uint64, body *pb.Message
 func (o *oracle) page(ref entity.Ref, user string, after uint64, page entity.Page) string {
 	t := o.talk(ref)
 	last := o.last(t, user)
+	if t.forum.post != 0 && len(page.Events) > 0 {
+		return "it has comments, which are only for those who ask"
+	}
 	if page.Err != nil {
 		if page.Err.Code == entity.Expired && after+1 < o.floor(ref, user) {
 			return "" // The events were deleted.

@@ -301,7 +301,7 @@ func (o *oracle) words() map[string]bool {
 	}
 	all := map[string]bool{}
 	note := func(c *pb.Content) {
-		for _, text := range word.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption(), -1) {
+		for _, text := range word.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(), -1) {
 			all[text] = true
 		}
 	}

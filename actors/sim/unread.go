@@ -18,7 +18,7 @@ import (
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *talk) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.said {
-		if seq <= t.read[user] || s.content == nil || !t.may(user, seq) {
+		if seq <= t.read[user] || s.content == nil || !t.within(user, seq) || t.deleted[user][seq] || t.kind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++
@@ -84,6 +84,13 @@ func (o *oracle) own(ref entity.Ref, body proto.Message) {
 			o.blocked[ref] = map[string]bool{}
 		}
 		o.blocked[ref][b.UserId] = true
+	case *pb.FriendChanged:
+		if o.friends[ref] == nil {
+			o.friends[ref] = map[string]bool{}
+		}
+		o.friends[ref][b.UserId] = b.State == pb.FriendChanged_FRIEND
+	case *pb.AgeChanged:
+		o.minors[ref] = b.Band != pb.AgeBand_ADULT
 	case *pb.PersonUnblocked:
 		delete(o.blocked[ref], b.UserId)
 	}
@@ -113,7 +120,7 @@ func (t *talk) went(user string, after, through uint64) bool {
 // newest returns the last message that a user may read, or 0 if there is none.
 func (t *talk) newest(user string) (last uint64) {
 	for seq := range t.said {
-		if t.may(user, seq) {
+		if t.may(user, seq) && !t.veils(seq) {
 			last = max(last, seq)
 		}
 	}
@@ -130,9 +137,9 @@ func (o *oracle) wrongState(t *talk, user string, s *pb.DialogState) string {
 	switch {
 	case len(t.members[user]) == 0:
 		return "it has the state of a conversation that the user has never joined"
-	case t.channel && s.Mentions > s.Unread:
+	case (t.channel || t.forum.tribe) && s.Mentions > s.Unread:
 		return fmt.Sprintf("it has more mentions (%d) than unread messages (%d)", s.Mentions, s.Unread)
-	case s.Unread != unread || !t.channel && s.Mentions != mentions:
+	case s.Unread != unread || !t.channel && !t.forum.tribe && s.Mentions != mentions:
 		return fmt.Sprintf("it has %d unread messages and %d mentions, want %d and %d", s.Unread, s.Mentions, unread, mentions)
 	case s.Last.GetSeq() != t.newest(user):
 		return fmt.Sprintf("the last message is %d, want %d", s.Last.GetSeq(), t.newest(user))

@@ -125,13 +125,16 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{Yes: err == nil && !reader.Blocks}, nil
 	}
 	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
-	return &pb.PostShownResponse{Yes: page.GetYes()}, err
+	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.Planted(v, entity.PostForFewer)}, err
 }
 
 // standing runs on the tribe or the page, for the thread of a post.
 func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
 	reader, post := conversation.ReaderOf(v, conversation.Named(v, req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
+	if entity.Planted(v, entity.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: conversation.Named(v, req.UserId).Number}) {
+		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
+	}
 	if post == nil || !reader.Reads(post) || me == nil && !visitsPublic(v, reader, req.Seq) {
 		return &pb.PostStandingResponse{}, nil
 	}

@@ -76,7 +76,10 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(notify),
 	entity.Query(listNotices),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}}
+}, Trial: entity.Trial{Values: map[string][]string{
+	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
+	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"},
+}}}
 
 // Limits in characters.
 const (

@@ -1,0 +1,340 @@
+package sim
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/pb"
+)
+
+// The oracle decides who may read which post and comment, from what people have asked for: audiences, visibility,
+// blocks, friendships and follows. Only roles and bans are read from rows, because they have no events.
+
+// A forum is what the oracle knows about a tribe, a page or a thread, besides its messages.
+type forum struct {
+	tribe      bool
+	name       string
+	visibility pb.Conversation_Visibility
+	frozen     bool
+	readers    map[uint64]*pb.Readers // by seq; nil: all members
+	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
+	cases      []uint64               // ids of all that were reported
+
+	roles  []*pb.CustomRole
+	rows   map[string]*pb.Member // by user id
+	barred map[uint64]bool       // by user number
+
+	under *talk             // the tribe of a group, or the tribe or page of a thread
+	post  uint64            // 0: it is no thread
+	wrote map[string]uint64 // the last event with which somebody has written or edited a comment
+}
+
+func newForum() forum {
+	return forum{
+		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{}, rows: map[string]*pb.Member{},
+		barred: map[uint64]bool{}, wrote: map[string]uint64{},
+	}
+}
+
+// posted returns a function that learns from a Step. It runs before those for the events.
+func (o *oracle) posted(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	c, reply, writes := talked(ref, j, out), out.Reply, out.Writes
+	return func() {
+		if ref.Kind != pb.Kind_CONVERSATION {
+			return
+		}
+		for _, w := range writes {
+			if w.End == nil && entity.RefOfKey(w.Key) == ref {
+				o.notice(ref, w)
+			}
+		}
+		if c != nil {
+			o.asked(c, reply)
+		}
+	}
+}
+
+func (o *oracle) notice(ref entity.Ref, w entity.Write) {
+	last := binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])
+	switch table, _ := o.w.reg.TableOf(w.Key); table { // An invalid key or row fails another check.
+	case "Ban":
+		o.talk(ref).forum.barred[last] = w.Val != nil
+	case "Member":
+		m := &pb.Member{}
+		_ = m.UnmarshalVT(w.Val) // See above.
+		o.talk(ref).forum.rows[m.UserId] = m
+	case "Conversation":
+		info := &pb.Conversation{}
+		_ = info.UnmarshalVT(w.Val) // See above.
+		o.talk(ref).forum.roles = info.Roles
+	case "CaseCopy":
+		f := &o.talk(ref).forum
+		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
+			f.cases = append(f.cases, last)
+		}
+	}
+}
+
+func (o *oracle) asked(c *entity.Call, reply proto.Message) {
+	forum := func() *forum { return &o.talk(c.To).forum }
+	address := func(seq uint64, readers *pb.Readers) {
+		if t := o.talk(c.To); readers != nil {
+			t.forum.readers[seq] = readers
+			t.forum.wasVeiled[seq] = t.forum.wasVeiled[seq] || t.kind(seq) > pb.Readers_MEMBERS
+		}
+	}
+	switch req := c.Req.(type) {
+	case *pb.CreateTribeRequest:
+		forum().tribe, forum().name, forum().visibility = true, req.Name, cmp.Or(req.Visibility, pb.Conversation_HIDDEN)
+	case *pb.ChangeTribeRequest:
+		forum().visibility = cmp.Or(req.Visibility, forum().visibility)
+	case *pb.CreateTribeGroupRequest:
+		forum().under = o.talk(entity.Conversation(c.To.Tenant, req.TribeId))
+	case *pb.OpenThreadRequest:
+		forum().under, forum().post = o.talk(entity.Conversation(c.To.Tenant, req.ConversationId)), req.Seq
+	case *pb.SendRequest:
+		address(reply.(*pb.SendResponse).Seq, req.Readers)
+	case *pb.CreatePollRequest:
+		address(reply.(*pb.CreatePollResponse).Seq, req.Readers)
+	case *pb.ChangePostRequest:
+		address(req.Seq, req.Readers)
+	}
+}
+
+// aired learns from an event, and checks that its audience gets no post that some of them may not read.
+func (o *oracle) aired(t *talk, e *entity.Event, body proto.Message) {
+	switch b := body.(type) {
+	case *pb.TribeDissolving, *pb.TribeRestored:
+		_, t.forum.frozen = b.(*pb.TribeDissolving)
+	case *pb.GroupChanged:
+		t.forum.name = b.Name
+	case *pb.GroupDetached:
+		t.forum.under = nil
+	case *pb.MessageRevoked:
+		delete(t.forum.readers, b.Seq)
+	case *pb.MessageSent, *pb.MessageEdited:
+		t.forum.wrote[e.By] = e.Seq
+	}
+	if _, sent := o.w.reg.Live(e).Body.(*pb.Veiled); sent != t.veils(e.Seq) {
+		o.w.fail("%s: event %d (%s) is veiled: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
+	}
+}
+
+// lostName returns a function that learns that a tribe was too late for its name.
+func (o *oracle) lostName(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	c := talked(ref, j, out)
+	if c == nil || c.Method.Name != "Tribes.Lost" || len(out.Events) == 0 {
+		return func() {}
+	}
+	return func() { o.talk(ref).forum.visibility = pb.Conversation_HIDDEN }
+}
+
+func (t *talk) hasPosts() bool { return t.forum.tribe || t.page.owner != "" }
+
+// kind returns for whom a post is.
+func (t *talk) kind(seq uint64) pb.Readers_Kind {
+	kind := cmp.Or(t.forum.readers[seq].GetKind(), pb.Readers_MEMBERS)
+	if kind == pb.Readers_FOLLOWERS && !t.forum.tribe {
+		return pb.Readers_MEMBERS
+	}
+	return kind
+}
+
+// veils reports whether there is a post at seq that must not be sent to anybody who has not asked for it.
+func (t *talk) veils(seq uint64) bool {
+	return t.said[seq] != nil && (t.forum.tribe || t.kind(seq) > pb.Readers_MEMBERS)
+}
+
+// withholds reports whether a post or a comment is not for a user, although they were there.
+func (t *talk) withholds(user string, seq uint64) bool {
+	said, above := t.said[seq], t.forum.under
+	switch {
+	case said == nil || said.by == user:
+		return false
+	case t.forum.post == 0:
+		return t.veils(seq) && !t.reads(user, seq)
+	case !t.admits(user):
+		return true
+	}
+	return !above.moderates(user) && !t.oracle.lets(t.ref.Tenant, said.by, user, !above.present(user))
+}
+
+// reads reports whether a user may read a post.
+func (t *talk) reads(user string, seq uint64) bool {
+	if !t.hasPosts() || !t.stands(seq) {
+		return false
+	}
+	o, tenant, author, kind := t.oracle, t.ref.Tenant, t.said[seq].by, t.kind(seq)
+	switch {
+	case author == user:
+		return true
+	case !t.present(user):
+		return kind == pb.Readers_PUBLIC && t.welcomes(user) && o.lets(tenant, author, user, true)
+	case kind <= pb.Readers_MEMBERS:
+		return t.moderates(user) || o.lets(tenant, author, user, false)
+	case !o.lets(tenant, author, user, false):
+		return false
+	case kind == pb.Readers_FOLLOWERS:
+		page := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, author))]
+		return page != nil && page.present(user)
+	case kind == pb.Readers_FRIENDS:
+		return o.friends[entity.User(tenant, author)][user]
+	}
+	return kind == pb.Readers_CHOSEN && slices.Contains(t.forum.readers[seq].UserIds, user)
+}
+
+// welcomes reports whether a user may read public posts without being a member.
+func (t *talk) welcomes(user string) bool {
+	open := !t.forum.tribe || t.forum.visibility == pb.Conversation_PUBLIC && !t.forum.frozen
+	return open && t.dissolved == 0 && !t.forum.barred[entity.UserNumber(t.ref.Tenant, user)]
+}
+
+// lets reports whether nothing stands between an author and a reader.
+func (o *oracle) lets(t entity.Tenant, author, reader string, stranger bool) bool {
+	return !o.blocked[entity.User(t, author)][reader] && !o.blocked[entity.User(t, reader)][author] && !(stranger && o.minors[entity.User(t, author)])
+}
+
+// moderates reports whether a user may delete what others write in a tribe.
+func (t *talk) moderates(user string) bool {
+	const right = pb.Right_DELETE_MESSAGES
+	m := t.forum.rows[user]
+	if !t.forum.tribe || !t.present(user) {
+		return false
+	}
+	allowed := m.Role == pb.Role_ADMIN
+	denied := slices.Contains(m.Restriction.GetDenies(), right) && (m.Restriction.Until == 0 || m.Restriction.Until > t.oracle.w.core.Now().UnixMilli())
+	for _, role := range t.forum.roles {
+		has := slices.Contains(m.Roles, role.Id)
+		allowed = allowed || has && slices.Contains(role.Allows, right)
+		denied = denied || (has || slices.Contains(m.LapsedRoles, role.Id)) && slices.Contains(role.Denies, right)
+	}
+	return m.Role == pb.Role_OWNER || allowed && !denied
+}
+
+// discusses reports whether a user may read the comments on a post. An author who has left may only as a stranger.
+func (t *talk) discusses(user string, seq uint64) bool {
+	return t.reads(user, seq) && (t.present(user) || t.kind(seq) == pb.Readers_PUBLIC && t.welcomes(user))
+}
+
+// admits is discusses for a thread.
+func (t *talk) admits(user string) bool {
+	return t.dissolved == 0 && t.forum.under.discusses(user, t.forum.post)
+}
+
+// thread returns the thread of a post, or nil.
+func (t *talk) thread(seq uint64) *talk {
+	return t.oracle.conversations[entity.Conversation(t.ref.Tenant, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, seq))]
+}
+
+// wrongPosts describes the error in the answer to a query about posts or comments, or returns "".
+func (o *oracle) wrongPosts(c *entity.Call, res entity.Result) string {
+	t, user := o.conversations[c.To], c.Caller.User
+	if req, ok := c.Req.(*pb.ListCommentsRequest); ok {
+		return wrongComments(o.conversations[entity.Conversation(c.To.Tenant, req.ConversationId)], user, req, res)
+	}
+	if t == nil || !t.hasPosts() && t.forum.post == 0 {
+		return ""
+	}
+	switch req := c.Req.(type) {
+	case *pb.GetPostRequest:
+		if reply, ok := res.Reply.(*pb.GetPostResponse); ok {
+			return t.wrongPost(user, reply.Post)
+		} else if t.reads(user, req.Seq) {
+			return "it is refused, although they may read the post"
+		}
+	case *pb.ListPostsRequest:
+		return t.wrongFeed(user, req.Cursor, req.Hashtag, res)
+	case *pb.PostsOfPersonRequest:
+		return t.wrongFeed(user, req.Cursor, req.Hashtag, res)
+	case *pb.HistoryRequest:
+		reply, _ := res.Reply.(*pb.HistoryResponse)
+		for seq := range t.said {
+			if req.Where == nil && !reply.GetMoreBefore() && t.may(user, seq) && !slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
+				return fmt.Sprintf("it lacks message %d, which they may read", seq)
+			}
+		}
+	case *pb.ListReportsRequest:
+		reply, _ := res.Reply.(*pb.ListReportsResponse)
+		if reply != nil && !t.moderates(user) || slices.ContainsFunc(reply.GetCases(), func(c *pb.ReportCaseItem) bool { return c.About.Accused == user }) {
+			return "they are no moderator, or a case is about them"
+		}
+	}
+	return ""
+}
+
+func (t *talk) wrongPost(user string, post *pb.PostItem) string {
+	switch {
+	case !t.reads(user, post.Seq):
+		return fmt.Sprintf("it has post %d, which they may not read", post.Seq)
+	case post.By != t.said[post.Seq].by || !proto.Equal(post.Content, t.said[post.Seq].content):
+		return fmt.Sprintf("post %d has the wrong author or content", post.Seq)
+	}
+	return t.thread(post.Seq).wrongItems(user, post.Latest)
+}
+
+func (t *talk) wrongFeed(user, cursor, hashtag string, res entity.Result) string {
+	reply, ok := res.Reply.(*pb.ListPostsResponse)
+	if !ok {
+		return ""
+	}
+	for _, post := range reply.Posts {
+		if problem := t.wrongPost(user, post); problem != "" {
+			return problem
+		}
+	}
+	before, _ := strconv.ParseUint(cursor, 36, 64) // Without a cursor it is 0.
+	from, _ := strconv.ParseUint(reply.Cursor, 36, 64)
+	for seq := range t.said {
+		listed := slices.ContainsFunc(reply.Posts, func(p *pb.PostItem) bool { return p.Seq == seq })
+		if !listed && hashtag == "" && seq >= from && seq < cmp.Or(before, math.MaxUint64) && t.discusses(user, seq) {
+			return fmt.Sprintf("it lacks post %d, which they may read", seq)
+		}
+	}
+	return ""
+}
+
+// wrongComments checks a list of comments. above may be nil.
+func wrongComments(above *talk, user string, req *pb.ListCommentsRequest, res entity.Result) string {
+	reply, answered := res.Reply.(*pb.ListCommentsResponse)
+	plain := req.Parent == 0 && req.Cursor == "" && req.Order <= pb.ListCommentsRequest_HOT
+	if may := above != nil && above.discusses(user, req.Seq); answered != may && (answered || plain) {
+		return fmt.Sprintf("they may read the comments: %v", may)
+	}
+	if !answered {
+		return ""
+	}
+	t := above.thread(req.Seq)
+	if problem := t.wrongItems(user, reply.Comments); problem != "" || t == nil || !plain || reply.Cursor != "" {
+		return problem
+	}
+	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
+		listed := slices.ContainsFunc(reply.Comments, func(c *pb.CommentItem) bool { return c.Seq == seq && c.Content != nil })
+		if !listed && !t.said[seq].replies && t.stands(seq) && t.may(user, seq) {
+			return fmt.Sprintf("it lacks comment %d, which they may read", seq)
+		}
+	}
+	return ""
+}
+
+// wrongItems checks comments of a thread, which may be nil.
+func (t *talk) wrongItems(user string, items []*pb.CommentItem) string {
+	for _, c := range items {
+		switch {
+		case c.Content == nil && c.By == "":
+		case t == nil || !t.stands(c.Seq) || !t.may(user, c.Seq):
+			return fmt.Sprintf("it has comment %d, which they may not read", c.Seq)
+		case c.By != t.said[c.Seq].by || !proto.Equal(c.Content, t.said[c.Seq].content):
+			return fmt.Sprintf("comment %d has the wrong author or content", c.Seq)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,286 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// maxTribes is the number of tribes above which a driver founds no more, so that much happens in each.
+const maxTribes = 2
+
+// lookalikes are names that people would take for each other. The last one has Cyrillic letters.
+var lookalikes = []string{"Paddlers", "PADDLERS", "Paddl ers", "Padd1ers", "\u0420\u0430ddlers"}
+
+// found plans that somebody founds a tribe, which the others join, and sometimes that another one wants its name.
+func (d *driver) found() {
+	if len(d.about("Tribes.")) >= maxTribes {
+		return
+	}
+	d.talk = nil
+	founder := d.caller(false)
+	create := func(who entity.Caller) uint64 {
+		visibility := []pb.Conversation_Visibility{pb.Conversation_PUBLIC, pb.Conversation_PUBLIC, pb.Conversation_LISTED}[d.w.rng.IntN(3)]
+		d.planOwn(who, &pb.CreateTribeRequest{RequestId: d.text("request_id"), Name: d.pick(lookalikes...), Visibility: visibility, JoinRule: pb.JoinRule_OPEN})
+		return d.planned[len(d.planned)-1].To.ID
+	}
+	id := create(founder)
+	if d.one(3) {
+		create(founder)
+	}
+	d.pause()
+	for _, user := range d.shuffled()[d.w.rng.IntN(2):] {
+		d.planFor(founder.Tenant, user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+	}
+	d.pause()
+}
+
+// publish plans posts for every audience in a tribe or on a page, and the ties that these depend on.
+func (d *driver) publish() {
+	if !d.choose(d.about("Posts.")) {
+		return
+	}
+	id, all := d.talk.ref.ID, d.shuffled()
+	if owner := d.talk.page.owner; owner != "" {
+		all = append([]string{owner}, slices.DeleteFunc(all, func(user string) bool { return user == owner })...)
+	}
+	author, other := all[0], all[1]
+	d.plan(author, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+	if d.one(2) {
+		d.plan(author, "Privacy.Unblock", &pb.UnblockRequest{UserId: other})
+		d.plan(author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+		d.plan(author, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+		d.pause()
+		d.plan(other, "Pages.Follow", &pb.FollowRequest{UserId: author})
+		d.plan(all[1+d.w.rng.IntN(2)], "Friends.Ask", &pb.AskFriendRequest{UserId: author})
+	}
+	d.pause()
+	for range 3 {
+		content := d.content()
+		if text := content.GetText(); text != nil && len(text.Entities) == 0 {
+			text.Entities = []*pb.TextEntity{{Type: "hashtag", Length: 4}}
+			content = &pb.Content{Type: &pb.Content_Post{Post: &pb.Post{Text: text}}}
+		}
+		d.plan(author, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: content, Readers: d.readers()})
+	}
+	d.pause()
+}
+
+func (d *driver) readers() *pb.Readers {
+	readers := &pb.Readers{Kind: pb.Readers_Kind(d.w.rng.IntN(len(pb.Readers_Kind_name)))}
+	if readers.Kind == pb.Readers_CHOSEN {
+		readers.UserIds = []string{d.pick(people...)}
+	}
+	return readers
+}
+
+// quarrel plans comments on a post, and then something that changes who may read them.
+func (d *driver) quarrel() {
+	post := d.choosePost()
+	if post == 0 {
+		return
+	}
+	t, all := d.talk, d.shuffled()
+	id, thread := t.ref.ID, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
+	const firstComment = 2 // The first event opens the thread.
+	d.plan(t.said[post].by, "Comments.Open", &pb.OpenThreadRequest{ConversationId: id, Seq: post})
+	d.pause()
+	for _, user := range all[:3] {
+		comment := &pb.SendRequest{ConversationId: thread, Content: d.content()}
+		if d.one(3) {
+			comment.Reply = &pb.Reply{Seq: firstComment}
+		}
+		d.plan(user, "Messages.Send", comment)
+	}
+	d.pause()
+	d.planOneOf(all[0],
+		&pb.ReactRequest{ConversationId: id, Seq: post, Emoji: []string{"❤"}},
+		&pb.ReactRequest{ConversationId: thread, Seq: firstComment, Emoji: []string{"❤"}},
+		&pb.SetFavouriteRequest{ConversationId: id, Seq: post, On: true},
+		&pb.NoteBrowsedRequest{ConversationId: id, Seq: post},
+		&pb.EditRequest{ConversationId: thread, Seq: firstComment, Content: d.content()},
+		&pb.RevokeRequest{ConversationId: thread, Seq: firstComment})
+	d.planOneOf(all[1],
+		&pb.SendReportRequest{ConversationId: id, Seq: post, Reason: pb.CaseReport_SPAM},
+		&pb.SendReportRequest{ConversationId: id, PlaceId: thread, Seq: firstComment, Reason: pb.CaseReport_HATE})
+	switch owner := t.owner(); d.w.rng.IntN(4) {
+	case 0:
+		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: all[0]})
+	case 1:
+		d.planOneOf(all[0], &pb.BlockRequest{UserId: all[1]}, &pb.LeaveRequest{ConversationId: id})
+	case 2:
+		d.planOneOf(t.said[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers()}, &pb.RevokeRequest{ConversationId: id, Seq: post})
+	default:
+		d.planOneOf(owner,
+			&pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_Visibility(1 + d.w.rng.IntN(3))},
+			&pb.AssignRolesRequest{ConversationId: id, UserId: all[0], Give: []uint32{1}},
+			&pb.DissolveTribeRequest{ConversationId: id})
+	}
+	d.plan(all[0], "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: d.content()})
+	d.pause()
+	d.peekAt(post, func(c *entity.Call) { d.planned = append(d.planned, c) })
+}
+
+// rule plans what the owner of a tribe does, and a ban that crosses a join of one of its groups.
+func (d *driver) rule() {
+	if !d.choose(d.about("Tribes.")) {
+		return
+	}
+	t, other := d.talk, d.pick(people...)
+	id, owner := t.ref.ID, t.owner()
+	for _, open := range t.forum.cases {
+		d.plan(owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: id, CaseId: open, Remove: d.one(2), Reason: "Be kind"})
+	}
+	d.planOneOf(owner, &pb.RestoreTribeRequest{ConversationId: id}, &pb.UnbanRequest{ConversationId: id, UserId: other})
+	d.plan(d.pick(owner, other), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{RequestId: d.text("request_id"), TribeId: id, Name: "Trips"})
+	group := d.planned[len(d.planned)-1].To.ID
+	if d.one(2) {
+		d.pause()
+	}
+	d.plan(d.pick(people...), "Groups.Join", &pb.JoinRequest{ConversationId: group})
+	d.plan(other, "Groups.Join", &pb.JoinRequest{ConversationId: group})
+	d.planOneOf(owner,
+		&pb.RemoveRequest{ConversationId: id, UserId: other}, &pb.RemoveRequest{ConversationId: id, UserId: other},
+		&pb.RemoveTribeGroupRequest{ConversationId: id, GroupId: group, Dissolve: d.one(2)})
+	d.pause()
+}
+
+func (d *driver) planOneOf(user string, reqs ...proto.Message) {
+	t := d.talk.ref.Tenant
+	d.planOwn(entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}, reqs[d.w.rng.IntN(len(reqs))])
+}
+
+// choose makes the next calls be about one of some conversations that has members, if there is one.
+func (d *driver) choose(among []*talk) bool {
+	if among = slices.DeleteFunc(among, (*talk).empty); len(among) > 0 {
+		d.talk = among[d.w.rng.IntN(len(among))]
+	}
+	return len(among) > 0
+}
+
+// choosePost is choose for a post, mostly of a tribe. It returns its seq, or 0.
+func (d *driver) choosePost() uint64 {
+	if !d.choose(slices.DeleteFunc(d.about(d.pick("Tribes.", "Tribes.", "Posts.")), func(t *talk) bool { return t.last("") == 0 })) {
+		return 0
+	}
+	seqs := slices.DeleteFunc(slices.Sorted(maps.Keys(d.talk.said)), func(seq uint64) bool { return !d.talk.stands(seq) })
+	return seqs[d.w.rng.IntN(len(seqs))]
+}
+
+func (t *talk) owner() string {
+	return people[max(0, slices.IndexFunc(people, func(user string) bool { return t.roles[user] == pb.Role_OWNER }))]
+}
+
+// peek lets everybody try to read a post and its comments, by every method.
+func (d *driver) peek() {
+	if post := d.choosePost(); post != 0 {
+		d.peekAt(post, d.w.check.submit)
+	}
+}
+
+// peekAt makes one kind of query for everybody.
+func (d *driver) peekAt(post uint64, do func(*entity.Call)) {
+	reqs := d.talk.queries(post)
+	req := reqs[d.w.rng.IntN(len(reqs))]
+	for _, user := range people {
+		do(d.own(d.talk.as(user), req))
+	}
+}
+
+func (t *talk) as(user string) entity.Caller {
+	return entity.Caller{Tenant: t.ref.Tenant, User: user, Number: entity.UserNumber(t.ref.Tenant, user), Device: devices[0]}
+}
+
+func (t *talk) queries(post uint64) []proto.Message {
+	id := t.ref.ID
+	return []proto.Message{
+		&pb.GetPostRequest{ConversationId: id, Seq: post},
+		&pb.ListCommentsRequest{ConversationId: id, Seq: post},
+		&pb.HistoryRequest{ConversationId: entity.Secret{}.ThreadNumber(t.ref.Tenant, id, post)},
+		&pb.ListPostsRequest{ConversationId: id},
+		&pb.HistoryRequest{ConversationId: id},
+	}
+}
+
+// compareTribes checks, when everybody has heard everything, that nothing has outlived what it stood under, and
+// that no two tribes look alike. Then everybody tries to read everything.
+func (d *driver) compareTribes() {
+	w, named := d.w, map[entity.Tenant]bool{}
+	all := slices.SortedFunc(maps.Values(w.check.oracle.conversations), byRef)
+	for _, t := range all {
+		switch above := t.forum.under; {
+		case t.forum.tribe && t.dissolved == 0 && t.forum.visibility != pb.Conversation_HIDDEN && slices.Contains(lookalikes, t.forum.name):
+			if named[t.ref.Tenant] {
+				w.fail("%s has a name that looks like that of another tribe", t.ref)
+			}
+			named[t.ref.Tenant] = true
+		case (t.forum.tribe && t.dissolved != 0 || t.forum.post != 0 && !above.stands(t.forum.post)) && len(t.said) > 0:
+			w.fail("%s still has messages, although its tribe or its post is gone", t.ref)
+		case above != nil && slices.ContainsFunc(people, func(user string) bool { return t.present(user) && !above.present(user) }):
+			w.fail("%s has a member who is not in its tribe %s", t.ref, above.ref)
+		}
+		if t.hasPosts() {
+			d.readPosts(t)
+		}
+	}
+	for _, name := range []string{"east", "west"} {
+		tenant, _ := w.core.Tenant(name)
+		for _, user := range people {
+			d.compareOwnTribes(all, entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)})
+		}
+	}
+}
+
+func (d *driver) readPosts(t *talk) {
+	const aboutPost = 3 // The other queries are the same for all posts.
+	for i, post := range slices.Sorted(maps.Keys(t.said)) {
+		reqs := t.queries(post)
+		if i > 0 {
+			reqs = reqs[:aboutPost]
+		}
+		for _, req := range reqs {
+			for _, user := range people {
+				c := d.own(t.as(user), req)
+				out := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To))
+				d.w.check.oracle.answer(c, entity.Result{Reply: out.Reply, Err: out.Err})
+			}
+		}
+	}
+}
+
+func (d *driver) compareOwnTribes(all []*talk, me entity.Caller) {
+	var got, want []uint64
+	for _, t := range all {
+		if t.forum.tribe && t.ref.Tenant == me.Tenant && t.present(me.User) {
+			want = append(want, t.ref.ID)
+		}
+	}
+	c := d.own(me, &pb.ListTribesRequest{})
+	reply, _ := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply.(*pb.ListTribesResponse)
+	for _, card := range reply.GetTribes() {
+		got = append(got, card.ConversationId)
+	}
+	if !slices.Equal(got, want) {
+		d.w.fail("at the end, %s has the tribes %v, want %v", me.User, got, want)
+	}
+}
+
+// confideReports makes somebody report others with the canary, and others report the last that they have posted.
+func (d *driver) confideReports(who entity.Caller, messages bool) {
+	for _, t := range d.about("Tribes.") {
+		if t.ref.Tenant != who.Tenant {
+			continue
+		}
+		for _, other := range people {
+			d.submit(who, "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, UserId: other, Reason: pb.CaseReport_OTHER, Text: canary})
+			if messages {
+				d.submit(t.as(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.CaseReport_OTHER})
+			}
+		}
+	}
+	d.w.settle()
+}
