@@ -1,7 +1,7 @@
 // The keys that work everywhere. Those of a part are with the part; profiles/shortcuts.tsx lists all.
 
 import { openShortcuts } from './profiles/open.tsx';
-import { go, route, toChat } from './route.ts';
+import { go, route, toChat, toTribe } from './route.ts';
 import { chats } from './store/state.ts';
 
 export function keys(event: KeyboardEvent) {
@@ -38,6 +38,7 @@ function step(by: 1 | -1) {
 /** back goes from what is about a chat to the chat, and from there to its place in the list. */
 function back() {
   const at = route.value;
+  if (at.at === 'tribes' && at.path[0]) return go(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
   if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return go(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);

@@ -24,8 +24,9 @@ import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';
 import './profiles/copy.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
-import { readRoute, route, toNearby, toPerson, toSettings } from './route.ts';
-import { dialogs, me, nameOf, person, unread } from './store/state.ts';
+import { readRoute, route, toNearby, toPerson, toSettings, toTribe } from './route.ts';
+import { isMuted } from './store/dialog.ts';
+import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
 import { language, number, preferred, speak, t } from './text/index.ts';
 
@@ -43,9 +44,10 @@ function App() {
     <>
       <Strip />
       {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
-      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
+      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
         <Rail />
         <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />
+          : at.at === 'tribes' ? <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
           : near ? <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" /> : <><Chats /><Chat /></>}</main>
       </div>
       <Menu />
@@ -64,6 +66,8 @@ function Rail() {
       <a href="#/" class="home" aria-label="Kith"><Logo /></a>
       <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}><Icon name="chats" /><span>{t.chats}</span>
         {unread.value > 0 && <span class="badge">{number(unread.value)}<span class="sr"> {t.unreadWord}</span></span>}</a>
+      <a class="go" href={toTribe()} aria-current={here(at === 'tribes')}><Icon name="tribes" /><span>{t.tribes}</span>
+        {tribes.value.some((d) => d.state?.unread && !isMuted(d)) && <span class="badge dot"><span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
         {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
       {offered.value && <a class="go" href={toNearby} aria-current={here(at === 'nearby')}><Icon name="nearby" /><span>{t.nearby}</span>
@@ -80,6 +84,7 @@ function Chat() {
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
   if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation }} />;
   if (!dialog) return <section class="talk empty">{dialogs.value.size > 0 && <div class="nothing grow"><Icon name="chats" /><h2>{t.chooseChat}</h2></div>}</section>;
+  if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files))) return <Lazy load={() => import('./tribes/page.tsx')} what="AmongChats" props={{ dialog, seq: at.seq }} />;
   if (at.at === 'chat' && at.details) return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED') return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
   return <Conversation key={at.at === 'chat' && at.conversation} dialog={dialog} seq={at.at === 'chat' ? at.seq : undefined} />;

@@ -5,6 +5,7 @@ import { signal } from '@preact/signals';
 export type Route =
   | { at: 'chats' }
   | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
+  | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
@@ -15,6 +16,7 @@ const read = (): Route => {
   if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
+    if (at === 't') return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
   } catch { /* A broken address is like an unknown one. */ }
   return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
@@ -26,6 +28,7 @@ addEventListener('hashchange', readRoute);
 
 export const toChat = (conversation: number, further?: number | 'details' | 'files') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
+export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };

@@ -163,8 +163,9 @@ export function watch(conversation: number, listener: Listener, began: () => voi
     subscription = client.newSubscription(channel);
     subscription.on('publication', (p) => gather(() => listener.event(channel, p.data)));
     subscription.on('subscribed', (s) => { if (!s.recovered) began(); });
-    subscription.subscribe();
+    subscription.on('unsubscribed', (u) => { if (u.code) listener.signal({ type: 'AccessChanged', channel, body: {} } as Event); }); // 0: it was ended here.
   }
+  if (subscription?.state === 'unsubscribed') subscription.subscribe();
   watchers.set(channel, (watchers.get(channel) ?? 0) + 1);
   const leave = () => {
     const left = watchers.get(channel)! - 1;

@@ -40,7 +40,7 @@ type Kind = keyof typeof kinds;
 export function Chats() {
   const kind = useSignal<Kind>('all');
   const sought = useSignal('');
-  const chosen = useSignal<Exclude<Place, 'hidden'>>('chats');
+  const chosen = useSignal<Extract<Place, 'chats' | 'archive' | 'requests'>>('chats');
   const sizes = { chats: chats.value.length, archive: archived.value.length, requests: requests.value.length + invitations.value.length };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
   const words = wordsOf(sought.value);

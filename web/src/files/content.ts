@@ -3,14 +3,14 @@
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 
 /** itemsOf returns the pictures and films that everybody in the conversation sees. */
-export const itemsOf = (c: Content = {}): AlbumItem[] => c.album?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
+export const itemsOf = (c: Content = {}): AlbumItem[] => (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
 
 /** refOf returns the ref of the first file. */
-export const refOf = (c: Content = {}): string | undefined => (c.album ? refOf(c.album.items?.[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref);
+export const refOf = (c: Content = {}): string | undefined => (c.album ?? c.post ? refOf(itemsOf(c)[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref);
 
 const captioned = ['image', 'video', 'album', 'file'] as const;
 
-export const captionOf = (c: Content = {}) => (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? '';
+export const captionOf = (c: Content = {}) => (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? c.post?.text?.text ?? '';
 
 /** takesCaption says whether a message that was sent can get another caption. */
 export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;

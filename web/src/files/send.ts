@@ -29,7 +29,7 @@ outbox.subscribe((all) => { for (const id of here.keys()) if (!all.some((s) => s
 export const blobsOf = async (id: string) => here.get(id) ?? (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
 
 /** An Add notes a file that a request needs, and returns what the request calls it. */
-type Add = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
+export type Add = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
 
 /** postWith is post for a request with files. */
 export function postWith<M extends Method>(method: M, make: (add: Add) => Omit<Request<M>, 'request_id'>, more?: Pick<Sending, 'since' | 'batch'>) {
@@ -64,7 +64,7 @@ function takeReply(conversation: number): Reply {
 
 const asDocument = (blob: Blob, name: string) => (add: Add): Content => ({ file: { media: add(blob, name, true), name } });
 
-function asItem({ file, kind, width, height, duration_ms, poster }: Offered, add: Add): AlbumItem {
+export function asItem({ file, kind, width, height, duration_ms, poster }: Offered, add: Add): AlbumItem {
   if (kind === 'picture') return { image: { media: add(file, file.name), width, height } };
   return { video: { poster: poster && { media: add(poster, 'poster.jpg') }, media: add(file, file.name), width, height, duration_ms } };
 }

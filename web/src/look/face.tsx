@@ -1,7 +1,8 @@
-// Faces: people are round, groups and channels are square. Without a picture they have
+// Faces: people are round, groups and channels are square, tribes are hexagons. Without a picture they have
 // their initials on a colour of their own.
 
 import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { open } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -24,17 +25,18 @@ function initials(name: string): string {
 /** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so no other address is loaded. */
 export const isArt = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
 
-interface Shape { id: string | number; name: string; picture?: string; size?: number; square?: boolean; here?: boolean }
+interface Shape { id: string | number; name: string; picture?: string; size?: number; shape?: 'group' | 'tribe'; here?: boolean; children?: ComponentChildren }
 
 const photos = () => import('../files/face.tsx');
 
 /** Face is a picture without words: the name is beside it. */
-export function Face({ id, name, picture, size, square, here }: Shape) {
+export function Face({ id, name, picture, size, shape, here, children }: Shape) {
   const missing = useSignal(''); // A picture that could not be loaded, for example without a network.
   return (
-    <span class={`face${square ? ' group' : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
+    <span class={`face${shape ? ` ${shape}` : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
       {picture && isArt(picture) && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}
       {picture?.startsWith('kith-') && <Lazy load={photos} what="FacePhoto" props={{ user: String(id), file: picture }} quiet />}
+      {children}
     </span>
   );
 }
@@ -48,5 +50,5 @@ export function PersonFace({ id, size, presence }: { id: string; size?: number; 
 export function ChatFace({ dialog, size }: { dialog: Dialog; size?: number }) {
   const person = dialog.peer || dialog.info?.page_of;
   if (person) return <PersonFace id={person} size={size} presence={Boolean(dialog.peer)} />;
-  return <Face id={dialog.conversation_id!} name={dialog.info?.name ?? ''} size={size} square />;
+  return <Face id={dialog.conversation_id!} name={dialog.info?.name ?? ''} size={size} shape={dialog.info?.type === 'TRIBE' ? 'tribe' : 'group'} />;
 }

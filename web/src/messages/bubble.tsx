@@ -48,6 +48,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
       {body.reply_to && <Quote conversation={conversation} message={body} />}
       {isPoll(body) ? <Poll dialog={d} message={message} />
         : body.content.location || body.content.live ? <div class="located"><Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet /></div>
+        : body.content.shared_post && trusted ? <div class="located handing"><Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet /></div>
         : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
       <span class="at" title={moment(message.at)}>
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
@@ -61,6 +62,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
 }
 
 const place = () => import('../live/place.tsx');
+const shared = () => import('../tribes/shared.tsx');
 
 /** opens are the ways to the menu of a message, besides its button. */
 const opens = (menu: (e: Event) => void) => ({ onContextMenu: menu, onKeyDown(e: KeyboardEvent) { if (e.key === 'Enter' && e.target === e.currentTarget) menu(e); } });

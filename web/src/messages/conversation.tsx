@@ -50,7 +50,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       <History key={conversation} dialog={d} seq={seq} />
       <Typing dialog={d} />
       {d.side && <Lazy load={side} what="Side" props={{ dialog: d }} />}
-      {chosen ? <Choosing dialog={d} messages={chosen} /> : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? <p class="closed small soft">{t.deletedAccount}</p> : may(d, 'send') ? <Composer key={conversation} dialog={d} /> : <p class="closed small soft">{d.info?.page_of ? t.onlyTheyWrite(title) : t.onlyAdmins}</p>}
+      {chosen ? <Choosing dialog={d} messages={chosen} /> : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? <p class="closed small soft">{t.deletedAccount}</p> : may(d, 'send') ? <Composer key={conversation} dialog={d} /> : <p class="closed small soft">{t.onlyAdmins}</p>}
     </section>
   );
 }

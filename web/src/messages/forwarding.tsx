@@ -15,6 +15,16 @@ import { may } from './actions.tsx';
 import { stopChoosing } from './chosen.ts';
 
 export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
+  const forward = (ids: readonly number[]) => {
+    stopChoosing();
+    for (const id of ids) void post('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
+    if (ids.length === 1 && ids[0] !== conversation) go(toChat(ids[0]!));
+  };
+  return <ToChats title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
+}
+
+/** ToChats chooses among the chats in which the person can write. */
+export function ToChats({ title, action, done }: { title: string; action: string; done: (ids: readonly number[]) => void }) {
   const sought = useSignal('');
   const to = useSignal<readonly number[]>([]);
   const words = wordsOf(sought.value);
@@ -29,14 +39,11 @@ export function Forward({ conversation, seqs }: { conversation: number; seqs: nu
   };
   const submit = (e: Event) => {
     e.preventDefault();
-    const ids = to.value;
     closeSheet();
-    stopChoosing();
-    for (const id of ids) void post('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
-    if (ids.length === 1 && ids[0] !== conversation) go(toChat(ids[0]!));
+    done(to.value);
   };
   return (
-    <Sheet title={t.forwardTo(seqs.length)}>
+    <Sheet title={title}>
       <form class="form fixed" onSubmit={submit}>
         <label class="field"><Icon name="search" small /><input type="search" autofocus placeholder={t.search} aria-label={t.searchChats} value={sought.value} onInput={(e) => { sought.value = e.currentTarget.value; }} onKeyDown={keys} /></label>
         <ul class="rows people scroll" {...oneStop}>
@@ -49,7 +56,7 @@ export function Forward({ conversation, seqs }: { conversation: number; seqs: nu
           ))}
         </ul>
         {!shown.length && <p class="soft">{t.nothingFound}</p>}
-        <footer class="ends"><button class="button main" disabled={!to.value.length}>{t.forward}</button></footer>
+        <footer class="ends"><button class="button main" disabled={!to.value.length}>{action}</button></footer>
       </form>
     </Sheet>
   );

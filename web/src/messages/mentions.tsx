@@ -1,4 +1,4 @@
-// Offers the members of a group to whoever writes an @.
+// Offers the members of a group or tribe to whoever writes an @.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -26,6 +26,12 @@ async function ask(conversation: number) {
   members(conversation).value = found;
 }
 
+/** useMembers returns the other members while they are wanted, and asks for them each time. */
+export function useMembers(conversation: number, wanted: boolean): Person[] {
+  useEffect(() => { if (wanted) void ask(conversation).catch(() => {}); }, [wanted]);
+  return wanted ? members(conversation).value.filter((id) => id !== me.value).map(person) : [];
+}
+
 /** shown is how many names are offered at a time. */
 const shown = 6;
 
@@ -47,9 +53,8 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const caret = useSignal(0);
   const at = useSignal(0);
   const closed = useSignal(false);
-  const begun = d.info?.type === 'GROUP' && !closed.value ? asked(written.text, caret.value) : undefined;
-  useEffect(() => { if (begun) void ask(conversation).catch(() => {}); }, [begun?.from]);
-  const all = begun ? members(conversation).value.filter((id) => id !== me.value).map(person) : [];
+  const begun = (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value ? asked(written.text, caret.value) : undefined;
+  const all = useMembers(conversation, Boolean(begun));
   const found = begun ? matching(all, begun.name) : [];
   const now = Math.min(at.value, found.length - 1);
   const choose = (p: Person) => {

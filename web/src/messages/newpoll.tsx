@@ -16,7 +16,7 @@ const mostOptions = 12;
 const hour = 3600;
 const ends = [0, hour, 24 * hour, 3 * 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
 
-interface Asked { question: string; options: string[]; anonymous: boolean; multiple: boolean; quiz: boolean; right: number; explanation: string; seconds: number }
+export interface Asked { question: string; options: string[]; anonymous: boolean; multiple: boolean; quiz: boolean; right: number; explanation: string; seconds: number }
 
 /** request is what the server gets of a form, or nothing while something is missing. */
 export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | undefined {
@@ -29,10 +29,10 @@ export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | 
   };
 }
 
+export const unasked: Asked = { question: '', options: ['', ''], anonymous: false, multiple: false, quiz: false, right: 0, explanation: '', seconds: 0 };
+
 export function NewPoll({ dialog: d }: { dialog: Dialog }) {
-  const asked = useSignal<Asked>({ question: '', options: ['', ''], anonymous: false, multiple: false, quiz: false, right: 0, explanation: '', seconds: 0 });
-  const set = (what: Partial<Asked>) => { asked.value = { ...asked.value, ...what }; };
-  const { question, quiz, multiple, anonymous, explanation, seconds } = asked.value;
+  const asked = useSignal(unasked);
   const ready = request(asked.value);
   const submit = (e: Event) => {
     e.preventDefault();
@@ -43,18 +43,28 @@ export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   return (
     <Sheet title={t.newPoll}>
       <form class="form scroll" onSubmit={submit}>
-        <label class="field"><input autofocus placeholder={t.question} aria-label={t.question} maxLength={longest.question} dir="auto" value={question} onInput={(e) => set({ question: e.currentTarget.value })} /></label>
-        <Options asked={asked.value} set={set} />
-        {quiz && <label class="field"><input placeholder={t.explanation} aria-label={t.explanation} maxLength={longest.explanation} dir="auto" value={explanation} onInput={(e) => set({ explanation: e.currentTarget.value })} /></label>}
-        <ul class="rows">
-          {!d.peer && <Switch name={t.anonymousVotes} on={anonymous} set={(on) => set({ anonymous: on })} />}
-          {!quiz && <Switch name={t.severalAnswers} on={multiple} set={(on) => set({ multiple: on })} />}
-          <Switch name={t.isQuiz} on={quiz} set={(on) => set({ quiz: on, right: 0 })} />
-          <Choice name={t.closes} now={seconds} among={ends.map((s) => [s, s ? within(s) : t.never])} set={(to) => set({ seconds: to })} />
-        </ul>
+        <PollFields asked={asked.value} direct={Boolean(d.peer)} change={(next) => { asked.value = next; }} />
         <footer class="ends"><button class="button main" disabled={!ready}>{t.createPoll}</button></footer>
       </form>
     </Sheet>
+  );
+}
+
+export function PollFields({ asked, direct, change }: { asked: Asked; direct?: boolean; change: (next: Asked) => void }) {
+  const set = (what: Partial<Asked>) => change({ ...asked, ...what });
+  const { question, quiz, multiple, anonymous, explanation, seconds } = asked;
+  return (
+    <>
+      <label class="field"><input autofocus placeholder={t.question} aria-label={t.question} maxLength={longest.question} dir="auto" value={question} onInput={(e) => set({ question: e.currentTarget.value })} /></label>
+      <Options asked={asked} set={set} />
+      {quiz && <label class="field"><input placeholder={t.explanation} aria-label={t.explanation} maxLength={longest.explanation} dir="auto" value={explanation} onInput={(e) => set({ explanation: e.currentTarget.value })} /></label>}
+      <ul class="rows">
+        {!direct && <Switch name={t.anonymousVotes} on={anonymous} set={(on) => set({ anonymous: on })} />}
+        {!quiz && <Switch name={t.severalAnswers} on={multiple} set={(on) => set({ multiple: on })} />}
+        <Switch name={t.isQuiz} on={quiz} set={(on) => set({ quiz: on, right: 0 })} />
+        <Choice name={t.closes} now={seconds} among={ends.map((s) => [s, s ? within(s) : t.never])} set={(to) => set({ seconds: to })} />
+      </ul>
+    </>
   );
 }
 

@@ -21,7 +21,7 @@ export function pins(conversation: number) {
   return there;
 }
 
-async function ask(conversation: number) {
+export async function askPins(conversation: number) {
   const all: PinItem[] = [];
   try {
     for (let more: boolean | undefined = true; more;) {
@@ -35,7 +35,7 @@ async function ask(conversation: number) {
 
 hear((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
-  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) void ask(conversation);
+  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) void askPins(conversation);
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.
@@ -52,7 +52,7 @@ export const isPinned = (conversation: number, seq: number) => pins(conversation
 export function setPinned(conversation: number, message: Message, on: boolean) {
   const there = pins(conversation);
   there.value = on ? [{ message }, ...there.value] : there.value.filter((p) => p.message?.seq !== message.seq);
-  void post(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() => ask(conversation));
+  void post(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() => askPins(conversation));
 }
 
 async function showAll(conversation: number) {
@@ -62,7 +62,7 @@ async function showAll(conversation: number) {
 
 /** PinnedLine shows the latest pinned message above the log, and leads to the others. */
 export function PinnedLine({ conversation }: { conversation: number }) {
-  useEffect(() => { if (open.value) void ask(conversation); }, [conversation, open.value]);
+  useEffect(() => { if (open.value) void askPins(conversation); }, [conversation, open.value]);
   const [first, ...others] = pins(conversation).value;
   const message = first?.message as Message | undefined;
   if (!message) return null;

@@ -7,23 +7,27 @@ import { openPerson } from '../profiles/open.tsx';
 import { me } from '../store/state.ts';
 import { hostOf, names, partsOf, type Part } from './parts.ts';
 
-export function Words({ said }: { said: Said }) {
+/** Tagged is where a hashtag leads. Without it hashtags are plain text. */
+type Tagged = (tag: string) => string;
+
+export function Words({ said, tagged }: { said: Said; tagged?: Tagged }) {
   const text = said.text ?? '';
-  return <span class={isEmoji(text) ? 'words big' : 'words'}>{drawn(text, 0, text.length, partsOf(said))}</span>;
+  return <span class={isEmoji(text) ? 'words big' : 'words'}>{drawn(text, 0, text.length, partsOf(said), tagged)}</span>;
 }
 
 /** drawn is a piece of a text, with the parts that are in it. */
-function drawn(text: string, from: number, to: number, parts: readonly Part[]): ComponentChildren {
+function drawn(text: string, from: number, to: number, parts: readonly Part[], tagged?: Tagged): ComponentChildren {
   const out: ComponentChildren[] = [];
   for (const part of parts) {
-    out.push(text.slice(from, part.from), mark(part, text.slice(part.from, part.to), drawn(text, part.from, part.to, part.parts)));
+    out.push(text.slice(from, part.from), mark(part, text.slice(part.from, part.to), drawn(text, part.from, part.to, part.parts, tagged), tagged));
     from = part.to;
   }
   return [...out, text.slice(from, to)];
 }
 
-function mark({ type, value }: Part, text: string, inner: ComponentChildren): ComponentChildren {
+function mark({ type, value }: Part, text: string, inner: ComponentChildren, tagged?: Tagged): ComponentChildren {
   switch (type) {
+    case 'hashtag': return tagged ? <a class="mention" href={tagged(text.slice(1))}>{inner}</a> : inner;
     case 'mention': return value === me.value ? <span class="me">{inner}</span> : value ? <button class="mention" tabIndex={-1} onClick={() => void openPerson(value)}>{inner}</button> : inner;
     case 'bold': return <b>{inner}</b>;
     case 'italic': return <em>{inner}</em>;

@@ -77,7 +77,7 @@ function Drawing({ outlines, middle, places, size, wide }: Scene) {
       <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}><b>{title}</b>{more}</figcaption>
       {middle && pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(({ place: p, x, y, named }) => (
         <a key={p.conversation_id} class="spot" href={toChat(p.conversation_id!)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
-          <Face id={p.conversation_id!} name={p.name ?? ''} size={32} square />
+          <Face id={p.conversation_id!} name={p.name ?? ''} size={32} shape="group" />
           {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
         </a>
       ))}

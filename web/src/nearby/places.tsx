@@ -76,7 +76,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
     <>
       <ul class="folk" aria-label={say.places}>{found.places.map((p) => (
         <li key={p.conversation_id}><a class="one" href={toChat(p.conversation_id!)}>
-          <Face id={p.conversation_id!} name={p.name ?? ''} size={44} square />
+          <Face id={p.conversation_id!} name={p.name ?? ''} size={44} shape="group" />
           <span class="grow"><span class="who"><b class="cut" dir="auto">{p.name}</b></span>
             <span class="small soft cut">{[distance(Math.max(0.01, km(found.from, p))), howMany(p), p.until && say.until(ahead(p.until))].filter(Boolean).join(' · ')}</span></span>
         </a></li>

@@ -6,7 +6,7 @@ import { call, open } from '../api/link.ts';
 import { inCommon } from '../groups/acquaintances.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet } from '../look/sheet.tsx';
-import { go, route, toChat } from '../route.ts';
+import { go, route, toChat, toTribe } from '../route.ts';
 import { post } from '../store/outbox.ts';
 import { soon } from '../store/sync.ts';
 import { pageOf } from './follows.ts';
@@ -27,7 +27,8 @@ export function Following({ id }: { id: string }) {
         <button class="button little" onClick={end}>{say.unfollow}</button></li>
     );
   }
-  if (asked.value) return <li><Icon name="megaphone" /><b class="grow">{say.askedToFollow}</b><button class="button little" onClick={end}>{say.takeBack}</button></li>;
+  const posts = <li><a href={toTribe('of', id)} onClick={closeSheet}><Icon name="globe" />{say.publicPosts}</a></li>;
+  if (asked.value) return <><li><Icon name="megaphone" /><b class="grow">{say.askedToFollow}</b><button class="button little" onClick={end}>{say.takeBack}</button></li>{posts}</>;
   const follow = () => {
     const here = route.value.at === 'chat' ? route.value.conversation : undefined;
     post('Pages.Follow', { user_id: id, conversation_id: inCommon(id)[0]?.conversation_id ?? here }).then((r) => {
@@ -35,5 +36,5 @@ export function Following({ id }: { id: string }) {
       soon();
     }, () => {}); // The page shows the server's sentence.
   };
-  return <li><button class="wide" onClick={follow}><Icon name="megaphone" />{say.follow}</button></li>;
+  return <><li><button class="wide" onClick={follow}><Icon name="megaphone" />{say.follow}</button></li>{posts}</>;
 }

@@ -16,6 +16,7 @@ export const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
 /** The person's own page is among them from when they have written something there. */
 export const chats = computed(() => listed(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last));
 export const archived = computed(() => listed(dialogs.value.values(), 'archive'));
+export const tribes = computed(() => listed(dialogs.value.values(), 'tribes'));
 /** requests are those of strangers who have written, not of those who have only opened a chat. */
 export const requests = computed(() => listed(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 

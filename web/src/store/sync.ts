@@ -64,7 +64,7 @@ const listener: Listener = {
 };
 
 /** A feature's part of what events change: see hear. */
-type Heard = Event & { conversation?: number } | { type: 'Connected'; conversation?: number };
+export type Heard = Event & { conversation?: number } | { type: 'Connected'; conversation?: number };
 const hearers = new Set<(event: Heard) => void>();
 
 /** hear tells a feature of every event and signal, and of each new connection. */
@@ -84,7 +84,7 @@ function happened(conversation: number, event: Event) {
     tell(event, conversation);
   });
   if (event.type === 'MessageEdited' && !event.body.message) void again(conversation, event.body.seq!);
-  if (touchesList.has(event.type)) soon();
+  if (touchesList.has(event.type) || (event.type === 'Veiled' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
 }
 
 /** After these the server is asked how the list is now. */
@@ -254,6 +254,9 @@ export function visit(conversation: number): () => void {
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
   return () => { visited.delete(conversation); stop?.(); };
 }
+
+/** overhear hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
+export const overhear = (conversation: number) => watch(conversation, listener, () => tell({ type: 'AccessChanged', body: {} } as Event, conversation));
 
 /** page is how many messages are loaded at a time. */
 export const page = 60;

@@ -7,6 +7,7 @@ const names = (list: string[]) => (list.length < 3 ? list.join(' and ') : `${lis
 export const en = {
   // The frame
   chats: 'Chats',
+  tribes: 'Tribes',
   people: 'People',
   nearby: 'Nearby',
   shownNearby: 'you are shown',
@@ -80,7 +81,6 @@ export const en = {
   isProtected: 'Protected: messages cannot be forwarded from here',
   deletesAfter: (time: string) => `New messages delete themselves after ${time}`,
   onlyAdmins: 'Only admins can write here',
-  onlyTheyWrite: (name: string) => `Only ${name} writes here`,
   pinned: 'Pinned',
   messages: 'Messages',
   newMessages: plural('en', { one: '# new message', other: '# new messages' }),
@@ -167,6 +167,7 @@ export const en = {
   mentionWhom: 'Mention whom',
 
   // What a message is
+  post: 'Post',
   photo: 'Photo',
   photoOnce: 'Photo that opens once',
   album: 'Album',

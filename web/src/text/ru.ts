@@ -8,6 +8,7 @@ const members = forms('# участник', '# участника', '# учас�
 
 export const ru: Text = {
   chats: 'Чаты',
+  tribes: 'Племена',
   people: 'Люди',
   nearby: 'Рядом',
   shownNearby: 'вас видно',
@@ -75,7 +76,6 @@ export const ru: Text = {
   isProtected: 'Защищено: сообщения нельзя переслать',
   deletesAfter: (time) => `Автоудаление новых сообщений: ${time}`,
   onlyAdmins: 'Здесь пишут только администраторы',
-  onlyTheyWrite: (name) => `Здесь пишет только ${name}`,
   pinned: 'Закреплено',
   messages: 'Сообщения',
   newMessages: forms('# новое сообщение', '# новых сообщения', '# новых сообщений'),
@@ -144,6 +144,7 @@ export const ru: Text = {
   chooseTime: 'Выбрать время',
   scheduled: forms('Запланировано: #', 'Запланировано: #', 'Запланировано: #'),
   mentionWhom: 'Кого упомянуть',
+  post: 'Запись',
   photo: 'Фото',
   photoOnce: 'Фото на один просмотр',
   album: 'Альбом',

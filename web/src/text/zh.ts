@@ -8,6 +8,7 @@ const members = count('# 位成员');
 
 export const zh: Text = {
   chats: '聊天',
+  tribes: '部落',
   people: '联系人',
   nearby: '附近',
   shownNearby: '你正在显示',
@@ -75,7 +76,6 @@ export const zh: Text = {
   isProtected: '已保护：消息不能从这里转发',
   deletesAfter: (time) => `新消息将在${time}后自动删除`,
   onlyAdmins: '只有管理员可以在这里发言',
-  onlyTheyWrite: (name) => `只有${name}可以在这里发布`,
   pinned: '置顶',
   messages: '消息',
   newMessages: count('# 条新消息'),
@@ -144,6 +144,7 @@ export const zh: Text = {
   chooseTime: '选择时间',
   scheduled: count('# 条定时消息'),
   mentionWhom: '提到谁',
+  post: '帖子',
   photo: '照片',
   photoOnce: '仅可查看一次的照片',
   album: '相册',

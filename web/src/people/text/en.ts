@@ -150,6 +150,7 @@ export const en = {
   follow: 'Follow',
   youFollow: 'You follow them',
   unfollow: 'Unfollow',
+  publicPosts: 'Public posts',
   askedToFollow: 'You have asked to follow them',
   yourPage: 'Your page',
   writeThere: 'Write something',

@@ -153,6 +153,7 @@ export const ru: Words = {
   follow: 'Подписаться',
   youFollow: 'Вы подписаны',
   unfollow: 'Отписаться',
+  publicPosts: 'Открытые записи',
   askedToFollow: 'Вы попросили разрешить подписку',
   yourPage: 'Ваша страница',
   writeThere: 'Написать что-нибудь',

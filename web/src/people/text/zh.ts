@@ -152,6 +152,7 @@ export const zh: Words = {
   follow: '关注',
   youFollow: '你已关注对方',
   unfollow: '取消关注',
+  publicPosts: '公开帖子',
   askedToFollow: '你已申请关注对方',
   yourPage: '你的主页',
   writeThere: '写点什么',

@@ -1,0 +1,35 @@
+// What a tribe says about itself.
+
+import { useSignal } from '@preact/signals';
+import type { GetTribeResponse } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { Cover, later } from './parts.tsx';
+import { say } from './words.ts';
+
+export function Front({ tribe }: { tribe: GetTribeResponse }) {
+  const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
+  const middle = useSignal(''); // The grid is too large to load it unasked.
+  return (
+    <div class="card front">
+      {cover && <Cover tribe={tribe} />}
+      <div>
+        {description && <p class="prosaic">{description}</p>}
+        {tags && <p class="labels">{tags.map((tag) => <span key={tag} class="chip"><span class="cut" dir="auto">{tag}</span></span>)}</p>}
+        <p class="fact small"><Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small /><span>{say.visibilitySays[visibility]}</span></p>
+        {home && <p class="fact small"><Icon name="place" small /><span aria-live="polite">{middle.value ? say.homeAround(middle.value)
+          : <button class="further" onClick={() => later(import('./home.ts'), (m) => { middle.value = m.middleOf(home); })}>{say.showHome}</button>}</span></p>}
+      </div>
+    </div>
+  );
+}
+
+/** Laws has a rule for each line. It numbers them itself. */
+export function Laws({ rules, most, further }: { rules: string; most?: number; further?: string }) {
+  const lines = rules.split('\n').map((line) => line.replace(/^\s*(\d+[.)]\s|\d+、|[-•*]\s)\s*/, '').trim()).filter(Boolean);
+  return (
+    <>
+      <ol class={most ? 'laws' : 'card laws'}>{lines.slice(0, most).map((line, i) => <li key={i}><span class={most ? 'prosaic three grow' : 'prosaic grow'}>{line}</span></li>)}</ol>
+      {most && lines.length > most && <a class="further" href={further}>{say.allRules}</a>}
+    </>
+  );
+}

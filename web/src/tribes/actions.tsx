@@ -1,0 +1,142 @@
+// What can be done with a post or a comment.
+
+import { useSignal } from '@preact/signals';
+import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
+import { takesCaption } from '../files/content.ts';
+import { openMenu, type Item, type placeOf } from '../look/menu.tsx';
+import { Radio } from '../look/rows.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
+import { stillEditable } from '../messages/limits.ts';
+import { isPinned, setPinned } from '../messages/pins.tsx';
+import { isOver, isPoll, pollNow } from '../messages/polls.ts';
+import { toTribe } from '../route.ts';
+import type { Message } from '../store/log.ts';
+import { post, refusal } from '../store/outbox.ts';
+import { dialog, me } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { favourites, same } from './own.ts';
+import { later, type Rights } from './parts.tsx';
+import { authorOf, textOf } from './post.tsx';
+import type { Talk } from './thread.tsx';
+import { say } from './words.ts';
+
+export type At = ReturnType<typeof placeOf>;
+
+/** quietly is for what the page says by itself if the server refuses it. */
+export const quietly = () => {};
+
+export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
+  const { conversation_id = 0, seq = 0, content, comments_closed } = item;
+  const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
+  const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
+  const poll = isPoll({ content }) && pollNow(conversation_id, seq);
+  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
+  const writing = () => import('./write.tsx');
+  openMenu(at, say.postMenu, [
+    editable && { icon: 'write', name: t.edit, act: () => later(writing(), (m) => m.edit(item, renew)) },
+    mine && { icon: 'eye', name: say.changeReaders, act: () => later(writing(), (m) => m.changeReaders(item, renew)) },
+    (mine || moderates) && {
+      icon: comments_closed ? 'chats' : 'lock', name: comments_closed ? say.openComments : say.closeComments,
+      act: () => void post('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, quietly),
+    },
+    Boolean(poll && !isOver(poll)) && (mine || moderates) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id, seq }) },
+    rights.includes('PIN') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation_id, { type: 'MessageSent', seq, at: item.at, body: {} } as Message, !pinned) },
+    kept && { icon: 'box', name: say.toFolder, act: () => askFor({ title: say.toFolder, field: say.folder, first: kept.folder, most: 32, action: t.save, optional: true, done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }) }) },
+    copying(item),
+    ...against(item, item, rights, { seq }),
+    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, () => void post('Messages.Revoke', { conversation_id, seq }).then(renew, quietly)) },
+  ], undefined, back);
+}
+
+export function commentMenu(at: At, { item, thread, rights = [], deletes, refusal: refused }: Talk, c: CommentItem, edit: () => void, renew: () => Promise<void>) {
+  const mine = c.by === me.value;
+  openMenu(at, say.commentMenu, [
+    mine && !refused && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
+    copying(c),
+    ...against(item, c, rights, { place_id: thread, seq: c.seq }),
+    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deleteComment, say.deleteCommentSays, t.delete, () => void post('Messages.Revoke', { conversation_id: thread, seq: c.seq! }).then(renew, quietly)) },
+  ]);
+}
+
+function copying({ content }: PostItem | CommentItem): Item | false {
+  const { text } = textOf(content);
+  return Boolean(text) && { icon: 'copy', name: say.copyText, act: () => void navigator.clipboard.writeText(text!) };
+}
+
+/** against has what can be done about somebody else's post or comment, and about them. A page has no moderators to report to. */
+function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: string }, rights: Rights, what: Pick<SendReportRequest, 'place_id' | 'seq'>): (Item | false)[] {
+  if (by === me.value) return [];
+  return [
+    !page_of && { icon: 'flag', name: say.report, act: () => openSheet(() => <Report what={{ conversation_id, ...what }} />) },
+    Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => later(import('../people/ways.tsx'), (m) => m.askBlock(by!)) },
+    ...(page_of ? [] : sanctions(conversation_id, by, rights)),
+  ];
+}
+
+/** sanctions are what a moderator can do about a member. */
+export function sanctions(conversation: number, user: string | undefined, rights: Rights): Item[] {
+  if (!user) return [];
+  const all: (Item | false)[] = [
+    rights.includes('BAN') && { icon: 'out', name: say.ban, bad: true, act: () => later(import('../groups/list.tsx'), (m) => m.askRemove(conversation, user)) },
+  ];
+  return all.filter((item) => item !== false);
+}
+
+export const copyLink = (to: string) => void navigator.clipboard.writeText(`${location.origin}${location.pathname}${to}`).then(() => { refusal.value = say.linkCopied; });
+
+/** shareMenu hands on a link, never a copy: the server decides for each reader. */
+export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq = 0, readers }: PostItem) {
+  const send = (ids: readonly number[]) => {
+    for (const id of ids) void post('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
+    refusal.value = say.shared(ids.length);
+  };
+  openMenu(at, say.share, [
+    { icon: 'forward', name: say.sendToChat, act: () => later(import('../messages/forwarding.tsx'), ({ ToChats }) => openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />)) },
+    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq)) },
+  ], readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>, back);
+}
+
+type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
+
+function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
+  const [reason, text] = [useSignal<Reason | undefined>(undefined), useSignal('')];
+  const submit = (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => { refusal.value = say.reported; }, quietly);
+  };
+  return (
+    <Sheet title={what.place_id ? say.reportComment : say.reportPost}>
+      <form class="form fixed reporting" onSubmit={submit}>
+        <p class="small soft">{say.reportSays}</p>
+        <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
+        <label class="field tall"><textarea rows={2} maxLength={1024} dir="auto" placeholder={say.reportMore} aria-label={say.reportMore} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
+        <footer class="ends"><button class="button main" disabled={!reason.value}>{say.report}</button></footer>
+      </form>
+    </Sheet>
+  );
+}
+
+interface Asking { title: string; says?: string; field: string; first?: string; most: number; action: string; optional?: boolean; done: (text: string) => Promise<unknown> }
+
+/** askFor asks for a few words. They stay in the sheet until the server has taken them. */
+export const askFor = ({ title, says, field, first = '', most, action, optional, done }: Asking) => openSheet(() => {
+  const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
+  const submit = (e: Event) => {
+    e.preventDefault();
+    if (busy.value) return;
+    busy.value = true;
+    done(text.value.trim()).then(closeSheet, (no: Error) => { [busy.value, wrong.value, refusal.value] = [false, no.message, '']; });
+  };
+  const input = { autofocus: true, maxLength: most, dir: 'auto' as const, placeholder: field, 'aria-label': field, value: text.value, onInput: (e: Event) => { text.value = (e.currentTarget as HTMLInputElement).value; } };
+  return (
+    <Sheet title={title}>
+      <form class="form scroll" onSubmit={submit}>
+        {says && <p class="prosaic soft">{says}</p>}
+        {most > 200 ? <label class="field tall"><textarea rows={3} {...input} /></label> : <label class="field"><input {...input} /></label>}
+        <p class="small wrong refused" role="alert">{wrong.value}</p>
+        <footer class="ends"><button class="button main" disabled={!optional && !text.value.trim()} aria-disabled={busy.value}>{action}</button></footer>
+      </form>
+    </Sheet>
+  );
+});

@@ -1,0 +1,29 @@
+// A field for a post or a comment, in which an @ offers the members of the tribe.
+
+import type { Signal } from '@preact/signals';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { typed, type Written } from '../messages/marks.ts';
+import { useMentions } from '../messages/mentions.tsx';
+import { dialog } from '../store/state.ts';
+
+export function useField<D extends Written>(conversation: number, draft: Signal<D>) {
+  const ref = useRef<HTMLTextAreaElement>(null);
+  const caret = useRef<number>(undefined);
+  useLayoutEffect(() => {
+    if (caret.current !== undefined) ref.current!.setSelectionRange(caret.current, caret.current);
+    caret.current = undefined;
+  }, [draft.value.text]);
+  const mentions = useMentions(dialog(conversation) ?? { conversation_id: conversation }, draft.value, ({ text, marks, caret: at }) => {
+    caret.current = at;
+    draft.value = { ...draft.value, text, marks };
+  });
+  type On = { currentTarget: HTMLTextAreaElement };
+  const onInput = ({ currentTarget: field }: On) => {
+    draft.value = { ...draft.value, ...typed(draft.value, field.value, field.selectionStart) };
+    mentions.moved(field);
+  };
+  return {
+    offered: mentions.list, keys: mentions.keys,
+    props: { ref, dir: 'auto' as const, value: draft.value.text, 'aria-activedescendant': mentions.active, onInput, onSelect: (e: On) => mentions.moved(e.currentTarget) },
+  };
+}

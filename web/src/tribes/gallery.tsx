@@ -1,0 +1,17 @@
+// The pictures of a post. Their room is there before this is loaded.
+
+import { itemsOf } from '../files/content.ts';
+import type { Carrier } from '../files/frame.tsx';
+import { howFar, Ring } from '../files/parts.tsx';
+import { Tile } from '../files/tile.tsx';
+import { uploading } from '../store/outbox.ts';
+
+export function Gallery({ content, ...carrier }: Carrier) {
+  const { sending } = carrier;
+  return (
+    <>
+      {itemsOf(content).map((item, index) => <Tile key={index} item={item} index={index} stop {...carrier} />)}
+      {sending && uploading(sending) && !sending.refused && <div class="going"><span class="pill num">{howFar(sending).says}</span><Ring sending={sending} /></div>}
+    </>
+  );
+}

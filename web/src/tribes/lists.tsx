@@ -1,0 +1,129 @@
+// The person's own lists: what has happened at their posts, their favourites, and what they have looked at.
+// None has a copy of a post, so each is asked for, and may be refused by now.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { call } from '../api/link.ts';
+import type { PostItem } from '../api/types.gen.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Rows, Switch } from '../look/rows.tsx';
+import { confirm } from '../look/sheet.tsx';
+import { gist } from '../messages/gist.ts';
+import { toTribe } from '../route.ts';
+import { post } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
+import { brief, t } from '../text/all.ts';
+import { useAsked } from './asked.ts';
+import { activity, favourites, keyOf } from './own.ts';
+import { Nothing, toPost, TribeFace } from './parts.tsx';
+import { authorOf, Kept, usePost } from './post.tsx';
+import type { List } from './tribes.tsx';
+import { say } from './words.ts';
+
+export function OwnList({ list }: { list: List }) {
+  const Shown = { activity: Activity, favourites: Favourites, seen: Seen }[list];
+  return (
+    <section class="talk opened" aria-label={say.lists[list]}>
+      <header class="bar"><a class="icon up" href={toTribe()} aria-label={t.back}><Icon name="back" /></a><h2 class="who cut grow">{say.lists[list]}</h2></header>
+      <div class="scroll"><div class="wall"><div class="stack"><Shown /></div></div></div>
+    </section>
+  );
+}
+
+/** So many are shown at first, and so many more at each tap. */
+const page = 20;
+
+function useSome<T>(all: readonly T[]) {
+  const n = useSignal(page);
+  return [all.slice(0, n.value), all.length > n.value && <button class="button" onClick={() => { n.value += page; }}>{t.more}</button>] as const;
+}
+
+function Activity() {
+  const [{ value: removed }] = useAsked(async () => (await call('Reports.Notices', {})).notices ?? [], (event) => event.type === 'ContentRemoved');
+  const [some, more] = useSome(activity.value);
+  if (!some.length && !removed?.length) return <Nothing icon="bell" title={say.noActivity} says={say.noActivitySays} />;
+  return (
+    <>
+      {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Comments.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
+      {some.length > 0 && <ul class="card rows lines">{some.map((n) => (
+        <Line key={keyOf(n)} of={n} at={n.at!} title={say.why[n.why ?? 'COMMENTED']}>{n.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>}</Line>
+      ))}</ul>}
+      {more}
+      {Boolean(removed?.length) && <><h3>{say.removedTitle}</h3><ul class="card rows lines">{removed!.map((n, i) => (
+        <li key={i}><span class="grow"><b class="cut" dir="auto">{[say.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}</b><span class="small soft prosaic">{n.reason}</span></span><time class="small faint">{brief(n.at!)}</time></li>
+      ))}</ul></>}
+    </>
+  );
+}
+
+/** Line is a post in one row. */
+function Line({ of, at, title, children }: { of: PostItem; at: number; title?: string; children?: ComponentChildren }) {
+  const [{ value: item }] = usePost(of.conversation_id!, of.seq!);
+  const whose = item && [authorOf(item), item.tribe].filter(Boolean).join(' · ');
+  return (
+    <li>
+      <a href={toPost(of)}>{item ? <PersonFace id={item.by ?? ''} size={36} /> : <i class="face add gone"><Icon name={item === null ? 'lock' : 'clock'} /></i>}
+        <span class="grow"><b class="cut" dir="auto">{title ?? whose ?? t.post}</b><span class="small soft cut" dir="auto">{item ? gist(item) : item === null ? say.notForYou : '…'}</span></span>
+        <time class="small faint">{brief(at)}</time></a>
+      {children}
+    </li>
+  );
+}
+
+function Favourites() {
+  const chosen = useSignal('');
+  const folders = [...new Set(favourites.value.flatMap((f) => f.folder || []))].sort();
+  const folder = folders.includes(chosen.value) ? chosen.value : '';
+  const [some, more] = useSome(favourites.value.filter((f) => !folder || f.folder === folder));
+  if (!some.length) return <Nothing icon="star" title={say.noFavourites} says={say.noFavouritesSays} />;
+  return (
+    <>
+      {folders.length > 0 && <div class="tabs parts" role="group" aria-label={say.folder}>{['', ...folders].map((f) => <button key={f} dir="auto" aria-pressed={f === folder} onClick={() => { chosen.value = f; }}>{f || t.kinds.all}</button>)}</div>}
+      {some.map(({ conversation_id = 0, seq = 0 }) => (
+        <Kept key={keyOf({ conversation_id, seq })} conversation={conversation_id} seq={seq} away instead={
+          <p class="notice"><Icon name="lock" /><span class="grow">{say.notForYou}</span><button class="button little" onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq }).catch(() => {})}>{t.remove}</button></p>
+        } />
+      ))}
+      {more}
+    </>
+  );
+}
+
+function Seen() {
+  const [known, again] = useAsked(() => call('Browsing.List', {}), () => false);
+  const { records = [], paused } = known.value ?? {};
+  const [some, more] = useSome(records);
+  const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) => void post('Browsing.Delete', what).then(again, again);
+  const pause = (on: boolean) => {
+    known.value = { ...known.value, paused: !on };
+    void post('Browsing.Pause', { paused: !on }).then(again, again);
+  };
+  return (
+    <>
+      <Rows>
+        <Switch name={say.keepRecords} hint={say.keepRecordsSays} on={known.value ? !paused : undefined} set={pause} />
+        {records.length > 0 && <li><button class="bad" onClick={() => confirm(say.forgetAllAsk, say.forgetAllSays, t.delete, () => forget({ all: true }))}><Icon name="bin" />{say.forgetAll}</button></li>}
+      </Rows>
+      {known.value && !records.length && <Nothing icon="clock" title={say.nothingSeen} />}
+      {some.length > 0 && <ul class="card rows lines">{some.map(({ conversation_id = 0, seq, at = 0 }) => {
+        const drop = <button class="icon" aria-label={say.forgetOne} title={say.forgetOne} onClick={() => forget({ conversation_id, seq })}><Icon name="x" /></button>;
+        const key = keyOf({ conversation_id, seq });
+        return seq ? <Line key={key} of={{ conversation_id, seq }} at={at}>{drop}</Line> : <Visited key={key} conversation={conversation_id} at={at}>{drop}</Visited>;
+      })}</ul>}
+      {more}
+    </>
+  );
+}
+
+function Visited({ conversation: conversation_id, at, children }: { conversation: number; at: number; children: ComponentChildren }) {
+  const [{ value: tribe }] = useAsked(() => call('Tribes.Get', { conversation_id }), () => false);
+  return (
+    <li>
+      <a href={toTribe(conversation_id)}><TribeFace tribe={tribe ?? { conversation_id }} size={36} />
+        <span class="grow"><b class="cut" dir="auto">{tribe?.name ?? say.tribe}</b><span class="small soft cut">{tribe ? t.members(tribe.members ?? 0) : tribe === null ? say.notHere : '…'}</span></span>
+        <time class="small faint">{brief(at)}</time></a>
+      {children}
+    </li>
+  );
+}

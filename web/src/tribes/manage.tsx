@@ -1,0 +1,171 @@
+// The parts of a tribe besides its posts, and what members and moderators do there.
+
+import { call } from '../api/link.ts';
+import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
+import { openSoon } from '../dialogs/direct.ts';
+import { forEver, mute } from '../dialogs/menu.ts';
+import { itemsOf } from '../files/content.ts';
+import { useFile } from '../files/fetch.ts';
+import { usePages } from '../groups/paged.ts';
+import { Face, PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { openMenu } from '../look/menu.tsx';
+import { Name, Rows, Switch } from '../look/rows.tsx';
+import { confirm, openSheet } from '../look/sheet.tsx';
+import { gist } from '../messages/gist.ts';
+import { go, toChat, toTribe } from '../route.ts';
+import { isMuted } from '../store/dialog.ts';
+import { post } from '../store/outbox.ts';
+import { dialog, me } from '../store/state.ts';
+import { brief, moment, t } from '../text/all.ts';
+import { Front, Laws } from './about.tsx';
+import { askFor, copyLink, quietly, sanctions, type At } from './actions.tsx';
+import { useAsked } from './asked.ts';
+import { later, Nothing } from './parts.tsx';
+import { authorOf, Named, textOf } from './post.tsx';
+import type { Known, Part } from './tribe.tsx';
+import { say } from './words.ts';
+
+interface Props { tribe: Known; renew: () => Promise<void> }
+
+export function TribePart({ part, ...props }: Props & { part: Part }) {
+  const Shown = { about: About, members: Members, chats: Chats, reports: Reports, records: Records, settings: Settings }[part];
+  return <Shown {...props} />;
+}
+
+const About = ({ tribe }: Props) => <><Front tribe={tribe} />{tribe.rules && <><h3>{t.rules}</h3><Laws rules={tribe.rules} /></>}</>;
+
+function Members({ tribe: { conversation_id } }: Props) {
+  const d = dialog(conversation_id);
+  return d ? <div class="about"><Lazy load={() => import('./members.tsx')} what="TribeMembers" props={{ dialog: d }} /></div> : null;
+}
+
+export const invite = ({ conversation_id, join_rule }: Known) => later(import('../groups/invite.tsx'), (m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
+
+export const askToJoin = ({ conversation_id, question }: Known, renew: () => Promise<void>) => askFor({
+  title: say.askToJoin, says: question || say.askToJoinSays, field: question ? say.yourAnswer : say.fewWords, most: 500, action: t.send, optional: !question,
+  done: (text) => post('Groups.AskToJoin', { conversation_id, text }).then(renew),
+});
+
+export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
+  const d = dialog(tribe.conversation_id);
+  openMenu(at, say.thisTribe, [
+    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id)) },
+    d && (isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
+    tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
+  ], undefined, back);
+}
+
+const leave = ({ conversation_id }: Known) => confirm(say.leaveAsk, say.leaveSays, say.leave, () => {
+  go(toTribe());
+  void post('Groups.Leave', { conversation_id });
+});
+
+function Chats({ tribe, renew }: Props) {
+  const { conversation_id, groups, rights } = tribe;
+  const create = () => askFor({
+    title: say.newChat, says: say.chatsSay, field: t.name, most: 100, action: t.create,
+    done: (name) => post('Tribes.CreateGroup', { tribe_id: conversation_id, name }).then((made) => void openSoon(Promise.resolve(made))),
+  });
+  const remove = (g: TribeGroupCard, dissolve: boolean) => () => void post('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, quietly);
+  const menu = (e: Event, g: TribeGroupCard) => openMenu(e, t.whatToDoWith(g.name!), [
+    { icon: 'out', name: say.detach, act: () => confirm(say.detachAsk(g.name!), say.detachSays, say.detach, remove(g, false)) },
+    { icon: 'bin', name: t.dissolveGroup.name, bad: true, act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)) },
+  ]);
+  if (!groups.length && !rights.includes('SEND')) return <Nothing icon="chats" title={t.noChats} says={say.chatsSay} />;
+  return (
+    <>
+      <p class="soft">{say.chatsSay}</p>
+      <ul class="card rows people">
+        {rights.includes('SEND') && <li><button class="wide" aria-haspopup="dialog" onClick={create}><i class="face add"><Icon name="plus" /></i>{say.newChat}</button></li>}
+        {groups.map((g) => {
+          const id = g.conversation_id!;
+          return (
+            <li key={id}>
+              <a href={toChat(id)}><Face id={id} name={g.name ?? ''} size={36} shape="group" /><span class="grow cut"><b dir="auto">{g.name}</b><br /><span class="small soft">{t.members(g.members ?? 0)}</span></span></a>
+              {!dialog(id) && g.join_rule === 'OPEN' && <button class="button little" onClick={() => void openSoon(post('Groups.Join', { conversation_id: id }).then(() => g))}>{t.join}<span class="sr"> {g.name}</span></button>}
+              {rights.includes('DELETE_MESSAGES') && <button class="icon" aria-label={t.whatToDoWith(g.name!)} aria-haspopup="menu" onClick={(e) => menu(e, g)}><Icon name="more" /></button>}
+            </li>
+          );
+        })}
+      </ul>
+    </>
+  );
+}
+
+/** Reports has the oldest cases. The next ones come as these are decided. */
+function Reports({ tribe, renew }: Props) {
+  const { conversation_id } = tribe;
+  const [{ value: queue }, again] = useAsked(() => call('Reports.List', { conversation_id }), (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id);
+  if (!queue) return null;
+  const { cases = [], open = 0 } = queue;
+  if (!cases.length) return <Nothing icon="verified" title={say.noReports} says={say.noReportsSays} />;
+  return <>{cases.map((c) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()])} />)}{open > cases.length && <p class="small soft">{say.moreReports(open - cases.length)}</p>}</>;
+}
+
+function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = {}, content, reports = [] }, decided }: { tribe: Known; one: ReportCaseItem; decided: () => Promise<unknown> }) {
+  const { kind = 'POST', accused, at = 0 } = about;
+  const decide = (remove: boolean, reason?: string) => post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
+  const remove = () => askFor({ title: say.removeIt, says: say.removeSays, field: say.reason, most: 500, action: t.remove, done: (reason) => decide(true, reason) });
+  const where = kind === 'POST' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
+  const pictures = itemsOf(content).flatMap((item) => (item.image ?? item.video?.poster)?.media?.ref ?? []);
+  return (
+    <article class="card case" aria-label={say.caseOf(authorOf({ by: accused }))}>
+      <header><PersonFace id={accused ?? ''} size={36} />
+        <div class="grow"><p class="author"><Named by={accused} /></p><p class="small faint">{say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time></p></div>
+        {where && <a class="further" href={where}>{say.inContext}</a>}
+      </header>
+      {content && <blockquote><p class="prosaic">{textOf(content).text || gist({ content })}</p>{content.post?.link && <p class="small soft prosaic">{content.post.link.url}</p>}
+        {pictures.length > 0 && <p class="evidence">{pictures.map((file) => <Evidence key={file} file={file} conversation={conversation_id} />)}</p>}</blockquote>}
+      <ul class="grounds">{reports.map((r, i) => <li key={i}><span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>{r.text && <span class="small soft prosaic">{r.text}</span>}</li>)}</ul>
+      <p class="acts">
+        {kind !== 'PERSON' && <button class="button bad" aria-haspopup="dialog" onClick={remove}>{say.removeIt}</button>}
+        <button class="button" onClick={() => void decide(false).catch(quietly)}>{say.dismiss}</button>
+        <span class="grow" />
+        {sanctions(conversation_id, accused, rights).map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}
+      </p>
+    </article>
+  );
+}
+
+function Evidence({ file: ref, conversation: conversation_id }: { file: string; conversation: number }) {
+  const { url } = useFile({ ref, conversation_id }, 'medium');
+  return url ? <img src={url} alt={t.photo} /> : null;
+}
+
+function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tribe'> & { only?: string }) {
+  const { items, end } = usePages<TribeRecordItem>(async (cursor) => {
+    const { records = [], cursor: next } = await call('Tribes.Records', { conversation_id, user_id, cursor });
+    return { items: records, cursor: next };
+  }, (there, more) => [...there, ...more]);
+  return (
+    <>
+      {Boolean(items.value?.length) && <ul class="card rows people lines">{items.value!.map((r, i) => (
+        <li key={i}><PersonFace id={r.user_id ?? ''} size={36} />
+          <span class="grow"><b class="cut" dir="auto">{authorOf({ by: r.user_id })}</b><span class="small soft cut">{say.records[r.what ?? 'JOINED']}{r.by && ` · ${authorOf(r)}`}</span></span>
+          <time class="small faint" title={moment(r.at!)}>{brief(r.at!)}</time></li>
+      ))}</ul>}
+      <div class="edge-of" ref={end} />
+    </>
+  );
+}
+
+function Settings({ tribe }: Props) {
+  const { conversation_id, rights, role, ends_at } = tribe;
+  const d = dialog(conversation_id);
+  return (
+    <>
+      <Rows>
+        {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => later(import('./found.tsx'), (m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
+        {d && <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />}
+      </Rows>
+      <h3>{say.yourMembership}</h3>
+      <Records tribe={tribe} only={me.value} />
+      <Rows>
+        {role === 'OWNER' ? <li><Name name={say.leave} hint={t.ownerStays} /></li> : <li><button class="bad" onClick={() => leave(tribe)}><Icon name="out" />{say.leave}</button></li>}
+        {role === 'OWNER' && !ends_at && <li><button class="bad" onClick={() => confirm(say.dissolveAsk, say.dissolveSays, say.dissolve, () => void post('Tribes.Dissolve', { conversation_id }))}><Icon name="bin" />{say.dissolve}</button></li>}
+      </Rows>
+    </>
+  );
+}

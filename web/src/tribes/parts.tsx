@@ -1,0 +1,60 @@
+// What the screens of tribes and pages share.
+
+import type { ComponentChildren } from 'preact';
+import type { Image, PostItem, RightKind } from '../api/types.gen.ts';
+import { useFile } from '../files/fetch.ts';
+import { Face, hue, PersonFace } from '../look/face.tsx';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import { toChat, toTribe } from '../route.ts';
+import { refusal } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import './tribes.css';
+
+/** Rights are what the person may do where a post stands. A stranger has none. */
+export type Rights = readonly RightKind[];
+
+/** toPost is the address of a post. That of a page which the person follows opens beside their chats. */
+export const toPost = ({ conversation_id = 0, seq = 0 }: PostItem) => (dialog(conversation_id)?.info?.page_of ? toChat : toTribe)(conversation_id, seq);
+
+/** toWall is the address of the posts among which a post stands, or of those with a hashtag. */
+export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string): string {
+  if (!page_of) return tag ? toTribe(conversation_id, 'tag', tag) : toTribe(conversation_id);
+  return tag ? toTribe('of', page_of, tag) : dialog(conversation_id) ? toChat(conversation_id) : toTribe('of', page_of);
+}
+
+/** later does something with a part that is loaded when it is first needed. */
+export const later = <M,>(load: Promise<M>, act: (part: M) => void) => void load.then(act, () => { refusal.value = t.notLoaded; });
+
+/** sentence is what the server has said, as a sentence of its own. */
+export const sentence = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());
+
+/** reachable lets Tab stop at all that is in a post. In a chat the same links and buttons are reached by arrows. */
+export const reachable = {
+  onFocusIn({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }) {
+    for (const el of currentTarget.querySelectorAll<HTMLElement>(':is(a, button)[tabindex="-1"]:not([aria-hidden])')) el.tabIndex = 0;
+  },
+};
+
+interface Covered { conversation_id?: number; name?: string; cover?: Image }
+
+const useCover = ({ conversation_id, cover }: Covered, size: 'small' | 'medium') => useFile(cover && { ref: cover.media?.ref, conversation_id }, size).url;
+
+export function TribeFace({ tribe, size }: { tribe: Covered; size?: number }) {
+  const url = useCover(tribe, 'small');
+  return <Face id={tribe.conversation_id!} name={tribe.name ?? ''} size={size} shape="tribe">{url && <img class="own" src={url} alt="" />}</Face>;
+}
+
+/** Cover shows `instead` if there is one: a picture that is still on this device. */
+export function Cover({ tribe, instead, children }: { tribe: Covered; instead?: string; children?: ComponentChildren }) {
+  const url = useCover(tribe, 'medium');
+  return <span class="cover" style={{ '--h': hue(tribe.conversation_id ?? 4) }}>{(instead ?? url) && <img src={instead ?? url} alt="" />}{children}</span>;
+}
+
+/** Whose is the face of an author. The keyboard has their name for the same. */
+export const Whose = ({ id = '', size }: { id?: string; size: number }) =>
+  <button class="whose" tabIndex={-1} aria-hidden="true" onClick={() => { if (id) void openPerson(id); }}><PersonFace id={id} size={size} /></button>;
+
+export const Nothing = ({ icon, title, says, children }: { icon: IconName; title: string; says?: string; children?: ComponentChildren }) =>
+  <div class="nothing"><Icon name={icon} /><h2 dir="auto">{title}</h2>{says && <p class="small soft">{says}</p>}{children}</div>;

@@ -1,0 +1,220 @@
+// One post: who wrote it, for whom, what it says, and what people think of it.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { call } from '../api/link.ts';
+import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
+import { captionOf, itemsOf, refOf } from '../files/content.ts';
+import { Carried } from '../files/frame.tsx';
+import { Views } from '../groups/views.tsx';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { Mark } from '../look/mark.tsx';
+import { placeOf } from '../look/menu.tsx';
+import { gist } from '../messages/gist.ts';
+import { hostOf } from '../messages/parts.ts';
+import { Poll } from '../messages/poll.tsx';
+import { isPoll } from '../messages/polls.ts';
+import { Words } from '../messages/words.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import type { Message } from '../store/log.ts';
+import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
+import { dialog, me, nameOf, person } from '../store/state.ts';
+import { brief, moment, number, t } from '../text/all.ts';
+import { shifts, useAsked, useHeard } from './asked.ts';
+import { favourites, same } from './own.ts';
+import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
+import { say } from './words.ts';
+
+/** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
+export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
+  const [now, ask] = useAsked(async () => (await call('Posts.Get', { conversation_id, seq })).post!, (event) => {
+    const about = event.conversation === conversation_id && ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type);
+    return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
+  }, listed);
+  const was = useRef(listed);
+  useLayoutEffect(() => {
+    if (listed) now.value = listed;
+    else if (was.current) void ask(); // A pinned one stays on the screen when the list has dropped it.
+    was.current = listed;
+  }, [listed]);
+  useHeard((event) => {
+    if (event.type !== 'ReactionsNow' || event.conversation !== conversation_id || event.body.seq !== seq || !now.value) return;
+    now.value = { ...now.value, likes: event.body.counts?.find((c) => c.emoji === heart)?.count };
+  });
+  return [now, ask] as const;
+}
+
+export const icons: Record<ReadersKind, IconName> = { KIND_UNSPECIFIED: 'people', PUBLIC: 'globe', MEMBERS: 'people', FOLLOWERS: 'megaphone', FRIENDS: 'star', CHOSEN: 'eye', ONLY_ME: 'lock' };
+
+/** readersOf names the members of a page as what they are: followers. */
+export const readersOf = (kind: ReadersKind | undefined, page: unknown) => (!kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind);
+
+export const textOf = (c: Content = {}) => c.text ?? c.post?.text ?? { text: captionOf(c) };
+
+interface Shown {
+  item: PostItem;
+  renew: () => Promise<void>;
+  rights?: Rights;
+  pinned?: boolean;
+  away?: boolean; // It stands among the posts of other tribes, so it says where it is from.
+  children?: ComponentChildren; // Its comments, if it is open.
+}
+
+export function Post({ item, renew, rights, pinned, away, children }: Shown) {
+  const { conversation_id = 0, seq = 0, comments = 0 } = item;
+  const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
+  const kept = favourites.value.some((f) => same(f, item));
+  const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
+    const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
+    later(import('./actions.tsx'), (m) => m[which](at, back, item, rights, renew));
+  };
+  return (
+    <article class="card posted" aria-label={say.postBy(authorOf(item))} {...reachable}>
+      {pinned && <p class="where small"><Icon name="pin" small />{t.pinned}</p>}
+      {away && item.tribe && <p class="where small"><Icon name="tribes" small /><a class="cut" dir="auto" href={toWall(item)}>{item.tribe}</a></p>}
+      <Author item={item}><button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}><Icon name="more" /></button></Author>
+      <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
+      <footer>
+        <Like conversation={conversation_id} item={item} renew={renew} may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))} />
+        {!children && <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}><Icon name="chats" />{comments > 0 && number(comments)}</a>}
+        <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}><Icon name="share" />{say.share}</button>
+        <span class="grow" />
+        {item.page_of && dialog(conversation_id) && <span class="small faint"><Views conversation={conversation_id} seq={seq} /></span>}
+        <button class="button hushed" aria-label={say.favourite} title={say.favourite} aria-pressed={kept} onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}><Icon name="star" /></button>
+      </footer>
+      {children ?? <Glance item={item} />}
+    </article>
+  );
+}
+
+/** Kept is a post that asks for itself. It is gone when the person may not read it any more. */
+export function Kept({ conversation, seq, listed, closed, instead, ...rest }: Omit<Shown, 'item' | 'renew'> & { conversation: number; seq: number; listed?: PostItem; closed?: number; instead?: ComponentChildren }) {
+  const [{ value: item }, renew] = usePost(conversation, seq, listed);
+  useEffect(() => { if (closed === seq) void renew(); }, [closed]); // Its comments were open.
+  return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? <>{instead}</> : null;
+}
+
+export const authorOf = ({ by = '' }: { by?: string }) => nameOf(person(by));
+
+export const Named = ({ by }: { by?: string }) => (by
+  ? <><button class="cut" dir="auto" onClick={() => void openPerson(by)}><b>{authorOf({ by })}</b></button><Mark of={person(by)} /></>
+  : <b>{authorOf({})}</b>);
+
+function Author({ item, children }: { item: PostItem; children?: ComponentChildren }) {
+  const kind = readersOf(item.readers?.kind, item.page_of);
+  const rank = !item.page_of && { OWNER: t.owner, ADMIN: t.admin }[item.role as string];
+  return (
+    <header>
+      <Whose id={item.by} size={40} />
+      <div class="grow">
+        <p class="author"><Named by={item.by} />{rank && <span class="chip on">{rank}</span>}</p>
+        <p class="small faint">
+          {item.seq ? <><a href={toPost(item)}><time title={moment(item.at!)}>{brief(item.at!)}</time></a>{item.edited_at ? ` · ${t.edited}` : ''} · </> : null}
+          <span class="keep-line"><Icon name={icons[kind]} />{say.visibleTo[kind]}</span>
+        </p>
+      </div>
+      {children}
+    </header>
+  );
+}
+
+const gallery = () => import('./gallery.tsx');
+
+/** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
+export function Body({ item, whole, sending, inside }: { item: PostItem; whole?: boolean; sending?: Sending; inside?: number }) {
+  const { conversation_id = 0, seq = 0, at = 0, by, content = {} } = item;
+  const conversation = inside ?? conversation_id;
+  const message = { type: 'MessageSent', seq, at, by, body: { content } } as Message;
+  const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
+  if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
+  if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
+  if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
+  if (!text.text && !pictures.length && !link) return <p class="soft">{gist(message.body)}</p>;
+  const { width = 3, height = 2 } = pictures[0]?.image ?? pictures[0]?.video ?? {};
+  const ratio = pictures.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : ratios[pictures.length] ?? 1;
+  const host = hostOf(link?.url ?? '');
+  return (
+    <>
+      {text.text && <Folded whole={whole}><Words said={text} tagged={(tag) => toWall(item, tag)} /></Folded>}
+      {pictures.length > 0 && <div class={`gallery n${pictures.length}`} style={{ '--ratio': ratio }}>
+        <Lazy load={gallery} what="Gallery" props={{ content, conversation, ...(sending ? { sending } : { message }) }} quiet />
+      </div>}
+      {host && <a class="leads" href={link!.url} target="_blank" rel="noopener noreferrer"><i><Icon name="hook" /></i>
+        <span class="grow"><b class="cut" dir="ltr">{host}</b><span class="small soft cut" dir="auto">{link!.title || link!.url}</span></span></a>}
+    </>
+  );
+}
+
+/** ratios are those of the whole gallery, by the number of its pictures. */
+const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
+
+function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
+  const box = useRef<HTMLParagraphElement>(null);
+  const [long, opened] = [useSignal(false), useSignal(whole)];
+  useLayoutEffect(() => { long.value = box.current!.scrollHeight > box.current!.clientHeight + 8; }, [children]);
+  return (
+    <>
+      <p class={opened.value ? 'text' : 'text cropped'} ref={box}>{children}</p>
+      {long.value && !opened.value && <button class="further" onClick={() => { opened.value = true; }}>{say.readOn}</button>}
+    </>
+  );
+}
+
+/** heart is the reaction that the server counts as a like. */
+const heart = '❤';
+
+/** Like shows the person's own at once, also while it is on its way. */
+export function Like({ conversation: conversation_id, item, renew, may, small }: { conversation: number; item: PostItem | CommentItem; renew: () => Promise<void>; may: boolean; small?: boolean }) {
+  const sent = useSignal<boolean | undefined>(undefined); // Until the server has said how many there are now.
+  const sending = pending('Reactions.React', conversation_id).findLast((s) => s.request.seq === item.seq);
+  const liked = sending ? Boolean(sending.request.emoji?.length) : sent.value ?? Boolean(item.liked);
+  const likes = Math.max(0, (item.likes ?? 0) + Number(liked) - Number(Boolean(item.liked)));
+  const turn = async () => {
+    sent.value = !liked;
+    await post('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(renew, () => {}); // The page shows the server's sentence.
+    sent.value = undefined;
+  };
+  return <button class="button hushed num" aria-pressed={liked} aria-label={say.like(likes)} disabled={!may && !liked} onClick={() => void turn()}><Icon name="heart" small={small} />{likes > 0 && number(likes)}</button>;
+}
+
+/** Glance has the latest comments, and leads to the others. */
+function Glance({ item }: { item: PostItem }) {
+  const { latest = [], comments = 0 } = item;
+  if (!latest.length) return null;
+  return (
+    <div class="talking">
+      <ul class="remarks">{latest.map((c) => (
+        <li key={c.seq} class="remark"><Whose id={c.by} size={30} />
+          <div class="grow">
+            <p class="named"><b class="cut" dir="auto">{authorOf(c)}</b><time class="tiny faint">{brief(c.at!)}</time></p>
+            <p class="text three">{gist({ content: c.content })}</p>
+          </div>
+        </li>
+      ))}</ul>
+      {comments > latest.length && <a class="further" href={toPost(item)}>{say.moreComments(comments - latest.length)}</a>}
+    </div>
+  );
+}
+
+/** Unsent is a post that the server does not have yet, or does not want. */
+export function Unsent({ sending, page }: { sending: Sending<'Messages.Send'>; page?: string }) {
+  const { conversation_id, content, readers } = sending.request;
+  const item = { conversation_id, by: me.value, content, readers, page_of: page };
+  return <article class="card posted waits" aria-label={t.sending}><Author item={item} /><Body item={item} sending={sending} /><Fate sending={sending} /></article>;
+}
+
+/** Fate says how something stands that is on its way, and what can be done about it. */
+export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
+  const { id, refused, held, parts, request: { content } } = sending;
+  const { text } = textOf(content);
+  return (
+    <footer class="acts fate">
+      {refused ? <p class="small wrong" role="alert">{sentence(refused)}</p> : <p class="small faint"><Icon name="clock" small />{sentence(t.sending)}</p>}
+      {refused && <button class="button little" onClick={() => again(id)}>{t.tryAgain}</button>}
+      {refused && text && <button class="button little" onClick={() => void navigator.clipboard.writeText(text)}>{t.copy}</button>}
+      {(refused || held || uploading(sending)) && <button class="button little" onClick={() => (parts ? later(import('../files/send.ts'), (m) => void m.cancel(id)) : discard(id))}>{t.discard}</button>}
+    </footer>
+  );
+}

@@ -1,0 +1,27 @@
+// A post that somebody has shared in a chat. The message has only its address, and each reader asks for it.
+
+import type { SharedPost as Address } from '../api/types.gen.ts';
+import { itemsOf } from '../files/content.ts';
+import { useFile } from '../files/fetch.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { gist } from '../messages/gist.ts';
+import { toPost } from './parts.tsx';
+import { authorOf, usePost } from './post.tsx';
+import { say } from './words.ts';
+
+export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
+  const [{ value: item }] = usePost(conversation_id, seq);
+  const ref = itemsOf(item?.content)[0]?.image?.media?.ref;
+  const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
+  if (!item) return item === null ? <p class="handed soft"><Icon name="lock" /><span class="grow"><b>{say.notForYou}</b><span class="small">{say.notForYouSays}</span></span></p> : null;
+  return (
+    <a class="handed" href={toPost(item)} tabIndex={-1}>
+      <span class="grow">
+        <span class="author small"><PersonFace id={item.by ?? ''} size={20} /><b class="cut" dir="auto">{[authorOf(item), item.tribe].filter(Boolean).join(' · ')}</b></span>
+        <span class="three" dir="auto">{gist(item)}</span>
+      </span>
+      {url && <img src={url} alt="" />}
+    </a>
+  );
+}

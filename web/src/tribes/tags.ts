@@ -1,0 +1,21 @@
+// The hashtags in what somebody has written.
+
+import type { Text, TextEntity } from '../api/types.gen.ts';
+import type { Written } from '../messages/marks.ts';
+import { partsOf } from '../messages/parts.ts';
+
+/** The server takes so many in one post. Further ones stay plain text. */
+const most = 10;
+
+/** A hashtag begins a word, and has a letter. Chinese has no blank before it. */
+const hashtag = /(?<=^|[\s([{"'«“，。！？：；、（\p{sc=Han}])#(?=[\p{N}_]*\p{L})[\p{L}\p{M}\p{N}_]{1,64}/gu;
+
+/** tagged is a text as it is sent, with its hashtags marked. What is part of a link or a name is none. */
+export function tagged({ text, marks = [] }: Written): Text {
+  const others = marks.filter((mark) => mark.type !== 'hashtag');
+  const taken = partsOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');
+  const tags = [...text.matchAll(hashtag)].filter(({ index }) => !taken.some((p) => p.from <= index && index < p.to))
+    .slice(0, most).map(({ 0: tag, index }): TextEntity => ({ type: 'hashtag', offset: index, length: tag.length }));
+  const entities = [...others, ...tags].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
+  return { text, ...(entities.length > 0 && { entities }) };
+}

@@ -1,0 +1,233 @@
+// A post that is open, with its comments in two levels. They are live only here.
+
+import { useSignal, type Signal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import type { CommentItem, ListCommentsRequest, PostItem } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { placeOf } from '../look/menu.tsx';
+import { trimmed, type Written } from '../messages/marks.ts';
+import { pending, post, type Sending } from '../store/outbox.ts';
+import { dialog, me, nameOf, person } from '../store/state.ts';
+import { overhear } from '../store/sync.ts';
+import { translated } from '../text/refusals.ts';
+import { brief, language, moment, t } from '../text/all.ts';
+import { commentMenu } from './actions.tsx';
+import { shifts, useAsked, useHeard, useListed, useWaiting } from './asked.ts';
+import { useField } from './field.tsx';
+import { activity, browsed, same } from './own.ts';
+import { Nothing, sentence, toWall, Whose, type Rights } from './parts.tsx';
+import { authorOf, Body, Fate, Like, Named, Post, textOf, usePost } from './post.tsx';
+import { say } from './words.ts';
+
+/** What the server takes, unless it is told otherwise. */
+const longest = 1000;
+const page = 50;
+/** Under a post with no more comments than this, all replies are shown. */
+const few = 30;
+
+type Order = Exclude<NonNullable<ListCommentsRequest['order']>, 'ORDER_UNSPECIFIED'>;
+const orders: Order[] = ['OLDEST', 'LATEST', 'HOT'];
+
+interface Begun extends Written { answers?: CommentItem; edits?: CommentItem }
+
+/** A Talk is what all comments on one post share. */
+export interface Talk {
+  item: PostItem;
+  thread: number;
+  rights?: Rights;
+  begun: Signal<Begun>;
+  heard: Signal<number>; // Counts how often the comments were loaded, so that the replies follow.
+  parents: Map<number, number>; // Under which comment the answer to a comment stands.
+  refusal?: string;
+  deletes?: boolean;
+  total: number;
+}
+
+/** drafts has what was begun under each post during this visit. */
+const drafts = new Map<string, Begun>();
+
+export function OpenPost({ conversation: conversation_id, seq, rights }: { conversation: number; seq: number; rights?: Rights }) {
+  const [{ value: item }, renew] = usePost(conversation_id, seq);
+  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id));
+  const back = useRef<HTMLAnchorElement>(null);
+  const order = useSignal<Order>('OLDEST');
+  const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
+  const refusal = useSignal<string | undefined>(undefined); // '': they can comment.
+  const unread = activity.value.some((n) => n.unread && same(n, { conversation_id, seq }));
+  useLayoutEffect(() => {
+    const was = document.activeElement as HTMLElement;
+    back.current!.focus();
+    return () => {
+      if (begun.value.text) drafts.set(`${conversation_id} ${seq}`, begun.value); else drafts.delete(`${conversation_id} ${seq}`);
+      requestAnimationFrame(() => { if (document.activeElement === document.body) was.focus({ preventScroll: true }); });
+    };
+  }, []);
+  useEffect(() => { if (item) browsed(conversation_id, seq); }, [Boolean(item)]);
+  useEffect(() => (item && thread ? overhear(thread) : undefined), [Boolean(item), thread]);
+  useEffect(() => { if (unread) void activity.does('Comments.MarkSeen', { conversation_id, seq }).catch(() => {}); }, [unread]);
+  useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) void renew(); });
+  const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
+  return (
+    <div class="layer one-post">
+      <header class="bar">
+        <a class="icon" ref={back} href={toWall(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
+        <h2 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h2>
+      </header>
+      <div class="scroll"><div class="wall"><div class="stack">
+        {item && <Post item={item} renew={renew} rights={rights}>
+          {thread ? <Comments key={order.value} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
+        </Post>}
+        {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
+        {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+      </div></div></div>
+      {item && thread && refusal.value !== undefined ? <div class="below-post">
+        {refusal.value ? <p class="closed small soft" role="status">{sentence(language.value === 'en' ? refusal.value : translated(refusal.value, language.value))}</p>
+          : <Writing conversation={conversation_id} thread={thread} begun={begun} />}
+      </div> : null}
+    </div>
+  );
+}
+
+function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun'> & { order: Signal<Order>; refusal: Signal<string | undefined> }) {
+  const { item: { conversation_id = 0, seq = 0 }, thread } = rest;
+  const [heard, told] = [useSignal(0), useSignal<number | undefined>(undefined)];
+  const { list, again, more } = useListed(async (cursor) => {
+    const reply = await call('Comments.List', { conversation_id, seq, order: order.value, cursor, limit: page });
+    if (!cursor) { heard.value++; told.value = undefined; }
+    refusal.value = reply.refusal ?? '';
+    return reply;
+  }, (r) => r.comments, (event) => {
+    if (event.type === 'Commented' && event.conversation === thread) {
+      if (event.body.busy) told.value = event.body.total ?? 0;
+      return !event.body.busy;
+    }
+    return shifts(event, conversation_id) || shifts(event, thread) || (event.type === 'PostChanged' && event.conversation === conversation_id && event.body.seq === seq);
+  });
+  const newest = async () => { if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST'; else await again(); }; // Otherwise they are on a page that is not here.
+  const talk: Talk = { ...rest, heard, parents: useRef(new Map()).current, total: list?.page.total ?? 0, refusal: list?.page.refusal, deletes: list?.page.deletes };
+  const sending = useWaiting(pending('Messages.Send', thread).filter((s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq)), newest);
+  if (!list) return null;
+  const fresh = (told.value ?? 0) - talk.total;
+  const unsent = sending.map((s) => <li key={s.id}><Unsent talk={talk} sending={s} /></li>);
+  return (
+    <section class="talking" aria-label={say.commentsTitle}>
+      <header>
+        <h3 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h3>
+        {talk.total > 1 && <div class="tabs" role="group" aria-label={say.order}>{orders.map((o) => <button key={o} aria-pressed={o === order.value} onClick={() => { order.value = o; }}>{say.orders[o]}</button>)}</div>}
+      </header>
+      {told.value !== undefined && <p class="fresh" role="status"><button class="button main" onClick={() => void newest()}>{fresh > 0 ? say.newComments(fresh) : say.renewComments}</button></p>}
+      <ul class="remarks">
+        {order.value === 'LATEST' && unsent}
+        {list.items.map((c) => <Branch key={c.seq} talk={talk} comment={c} renew={again} />)}
+        {order.value !== 'LATEST' && unsent}
+      </ul>
+      {list.page.cursor && <button class="button little" onClick={() => void more()}>{say.furtherComments}</button>}
+    </section>
+  );
+}
+
+/** Branch is a comment with its replies. */
+function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem; renew: () => Promise<void> }) {
+  talk.parents.set(c.seq!, c.seq!);
+  const sending = pending('Messages.Send', talk.thread).filter((s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq);
+  const opened = useSignal(false);
+  const shown = useRef(false); // Once they are, they stay.
+  shown.current ||= opened.value || sending.length > 0 || (Boolean(c.replies) && talk.total <= few);
+  return (
+    <li>
+      <Comment talk={talk} comment={c} renew={renew} />
+      {shown.current ? <Replies talk={talk} parent={c} sending={sending} /> : c.replies ? <button class="further" onClick={() => { opened.value = true; }}>{say.replies(c.replies)}</button> : null}
+    </li>
+  );
+}
+
+function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; sending: Sending<'Messages.Send'>[] }) {
+  const { conversation_id = 0, seq = 0 } = talk.item;
+  const { list, again, more } = useListed((cursor) => call('Comments.List', { conversation_id, seq, parent: parent.seq, cursor, limit: page }), (r) => r.comments, () => false);
+  const first = useRef(talk.heard.value).current;
+  useEffect(() => { if (talk.heard.value > first) void again(); }, [talk.heard.value]);
+  for (const c of list?.items ?? []) talk.parents.set(c.seq!, parent.seq!);
+  return (
+    <>
+      <ul class="remarks">
+        {list?.items.map((c) => <li key={c.seq}><Comment talk={talk} comment={c} renew={again} under={parent} /></li>)}
+        {useWaiting(sending, again).map((s) => <li key={s.id}><Unsent talk={talk} sending={s} small /></li>)}
+      </ul>
+      {list?.page.cursor && <button class="further" onClick={() => void more()}>{say.furtherReplies}</button>}
+    </>
+  );
+}
+
+const focus = () => document.getElementById('write')?.focus();
+
+function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: CommentItem; renew: () => Promise<void>; under?: CommentItem }) {
+  if (!c.content) return <p class="small faint absent">{say.commentGone}</p>;
+  const { item, thread, begun } = talk;
+  const edit = pending('Messages.Edit', thread).findLast((s) => s.request.seq === c.seq);
+  const answer = () => { begun.value = { ...(begun.value.edits ? { text: '' } : begun.value), answers: c }; focus(); };
+  const change = () => { begun.value = { text: textOf(c.content).text ?? '', marks: c.content?.text?.entities, edits: c }; focus(); };
+  return (
+    <article class="remark" aria-label={say.commentBy(authorOf(c))}>
+      <Whose id={c.by} size={under ? 24 : 30} />
+      <div class="grow">
+        <p class="named"><Named by={c.by} />
+          {c.answers && c.answers !== under?.by && <span class="tiny faint cut to-whom" dir="auto">{say.toWhom(authorOf({ by: c.answers }))}</span>}
+          <time class="tiny faint" title={moment(c.at!)}>{brief(c.at!)}{c.edited_at ? ` · ${t.edited}` : ''}</time></p>
+        <Body item={{ ...item, seq: c.seq, at: c.at, by: c.by, content: edit?.request.content ?? c.content }} inside={thread} whole />
+        <p class="acts">
+          <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
+          {!talk.refusal && <button class="button hushed" onClick={answer}>{t.reply}</button>}
+        </p>
+      </div>
+      <button class="icon" aria-label={say.commentMenu} aria-haspopup="menu" onClick={(e) => commentMenu(placeOf(e), talk, c, change, renew)}><Icon name="more" /></button>
+    </article>
+  );
+}
+
+function Unsent({ talk, sending, small }: { talk: Talk; sending: Sending<'Messages.Send'>; small?: boolean }) {
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => { box.current!.scrollIntoView({ block: 'nearest' }); }, []);
+  return (
+    <div class="remark" ref={box}>
+      <Whose id={me.value} size={small ? 24 : 30} />
+      <div class="grow"><p class="named"><Named by={me.value} /></p><Body item={{ ...talk.item, content: sending.request.content }} sending={sending} whole /><Fate sending={sending} /></div>
+    </div>
+  );
+}
+
+function Writing({ conversation, thread: conversation_id, begun }: { conversation: number; thread: number; begun: Signal<Begun> }) {
+  const { answers, edits, text } = begun.value;
+  const field = useField(conversation, begun);
+  const stop = () => { begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined }; };
+  const submit = (e: Event) => {
+    e.preventDefault();
+    if (!text.trim()) return;
+    const written = begun.value;
+    const { text: words, marks } = trimmed(written);
+    const content = { text: { text: words, ...(marks?.length && { entities: [...marks] }) } };
+    begun.value = { text: '' };
+    if (edits) post('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => { if (!begun.value.text) begun.value = written; });
+    else void post('Messages.Send', { conversation_id, content, ...(answers && { reply: { seq: answers.seq } }) });
+  };
+  const keys = (e: KeyboardEvent) => {
+    if (e.isComposing || field.keys(e)) return;
+    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
+    else if (e.key === 'Escape' && (answers || edits)) { e.preventDefault(); stop(); }
+  };
+  const about = edits ?? answers;
+  return (
+    <form class="composer" onSubmit={submit}>
+      {about && (
+        <div class="about">
+          <Icon name={edits ? 'write' : 'reply'} />
+          <span class="grow cut"><b>{edits ? say.editComment : t.replyTo(authorOf(about))}</b><br /><span class="soft" dir="auto">{textOf(about.content).text}</span></span>
+          <button type="button" class="icon" aria-label={t.cancel} onClick={stop}><Icon name="x" /></button>
+        </div>
+      )}
+      {field.offered}
+      <textarea class="text" id="write" rows={1} maxLength={longest} placeholder={say.writeComment} aria-label={say.writeComment} {...field.props} onKeyDown={keys} />
+      <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}><Icon name={edits ? 'check' : 'send'} /></button>
+    </form>
+  );
+}

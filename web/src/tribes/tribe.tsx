@@ -1,0 +1,180 @@
+// One tribe, for its members and for strangers: what it is, the way in, and its parts.
+
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
+import { invitations } from '../groups/invitations.ts';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { placeOf } from '../look/menu.tsx';
+import { toChat, toTribe } from '../route.ts';
+import { post } from '../store/outbox.ts';
+import { dialog, nameOf, person, tribes } from '../store/state.ts';
+import { overhear, soon } from '../store/sync.ts';
+import { ahead, number, t } from '../text/all.ts';
+import { Front, Laws } from './about.tsx';
+import { shifts, useAsked } from './asked.ts';
+import { browsed } from './own.ts';
+import { later, Nothing, TribeFace } from './parts.tsx';
+import { cardOf, Home, Unread } from './tribes.tsx';
+import { Layers, Wall } from './wall.tsx';
+import { say } from './words.ts';
+
+/** Known is all that the screen knows of a tribe. */
+export interface Known extends GetTribeResponse {
+  conversation_id: number;
+  rights: RightKind[];
+  groups: TribeGroupCard[];
+  reports?: number;
+  requests?: number;
+  requested?: boolean;
+}
+
+async function ask(conversation_id: number): Promise<Known> {
+  const where = { conversation_id };
+  const tribe = await call('Tribes.Get', where);
+  const { role, rights = [] } = tribe;
+  const [group, under, cases] = await Promise.all([
+    call('Groups.Get', where).catch(() => undefined), // A stranger who cannot join is told nothing.
+    role && call('Tribes.Groups', where).catch(() => undefined),
+    rights.includes('DELETE_MESSAGES') ? call('Reports.List', { ...where, limit: 1 }).catch(() => undefined) : undefined,
+  ]);
+  return { ...tribe, conversation_id, rights, groups: under?.groups ?? [], reports: cases?.open, requests: group?.requests, requested: group?.requested };
+}
+
+const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
+const manage = () => import('./manage.tsx');
+
+export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
+  const [{ value: tribe }, renew] = useAsked(() => ask(conversation), (event) =>
+    shifts(event, conversation) || (event.conversation === conversation && changes.includes(event.type)) || ['JoinRequestEnded', 'InvitationReceived', 'InvitationEnded'].includes(event.type));
+  const d = dialog(conversation);
+  const seq = Number(part) || undefined;
+  useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
+  useEffect(() => { if (tribe && !seq) browsed(conversation); }, [Boolean(tribe)]);
+  if (!tribe) return <Absent conversation={conversation} seq={seq} refused={tribe === null} />;
+  const parts = partsOf(tribe);
+  const at = parts.find(([name]) => name === part)?.[0] ?? '';
+  const top = <><Head tribe={tribe} renew={renew} /><Parts tribe={tribe} at={at} /></>;
+  const hashtag = part === 'tag' ? tag : undefined;
+  return (
+    <>
+      <section class="side" aria-label={say.thisTribe}><div class="scroll">{top}<Around tribe={tribe} /></div></section>
+      <section class="talk opened" aria-label={tribe.name}>
+        <Layers conversation={conversation} seq={seq} rights={tribe.rights}>
+          <div class="scroll" key={`${at} ${hashtag}`}>
+            <div class="narrow">{top}</div>
+            <div class="wall">
+              <div class="stack">
+                <Standing tribe={tribe} />
+                {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header><Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} /></> : <>
+                  {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
+                  <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} />
+                </>}
+              </div>
+              {!at && <div class="aside"><Front tribe={tribe} />{tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}</div>}
+            </div>
+          </div>
+        </Layers>
+      </section>
+    </>
+  );
+}
+
+/** Absent is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
+function Absent({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
+  if (!refused && open.value) return <><div class="side" /><div class="talk opened" /></>;
+  return (
+    <>
+      <Home />
+      {refused && seq ? <section class="talk opened" aria-label={t.post}><Layers conversation={conversation} seq={seq} /></section> : (
+        <section class="talk opened empty"><Nothing icon="tribes" title={refused ? say.notHere : t.offline} says={refused ? say.notHereSays : say.needsConnection}><a class="button" href={toTribe()}>{say.allTribes}</a></Nothing></section>
+      )}
+    </>
+  );
+}
+
+export type Part = 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
+
+function partsOf({ role, rights, reports, requests }: Known) {
+  const all: [Part | '', IconName, unknown, number?][] = [
+    ['', 'write', true], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
+    ['reports', 'flag', rights.includes('DELETE_MESSAGES'), reports], ['records', 'clock', rights.includes('SEE_LOG')], ['settings', 'settings', role],
+  ];
+  return all.filter(([, , shown]) => shown);
+}
+
+const Parts = ({ tribe, at }: { tribe: Known; at: Part | '' }) => (
+  <nav class="menu" aria-label={t.whatToShow}>
+    {partsOf(tribe).map(([part, icon, , waiting]) => (
+      <a key={part} href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)} aria-current={part === at ? 'page' : undefined}>
+        <Icon name={icon} /><span class="grow cut">{part ? say.parts[part] : say.posts}</span>{waiting ? <span class="badge">{number(waiting)}</span> : null}
+      </a>
+    ))}
+  </nav>
+);
+
+function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
+  const { conversation_id, role, join_rule = 'INVITED' } = tribe;
+  const d = dialog(conversation_id);
+  const menu = (e: Event) => {
+    const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
+    later(manage(), (m) => m.tribeMenu(at, back, tribe));
+  };
+  return (
+    <header class="clan">
+      <a class="icon up" href={toTribe()} aria-label={say.allTribes}><Icon name="back" /></a>
+      <TribeFace tribe={tribe} size={72} />
+      <h1 dir="auto">{tribe.name}</h1>
+      <p class="small soft">{t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}</p>
+      <p class="acts">
+        {role ? <>
+          {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
+          <button class="button little" aria-haspopup="menu" onClick={menu}><Icon name="check" small />{say.joined}<Icon name="down" small /></button>
+        </> : <WayIn tribe={tribe} renew={renew} />}
+      </p>
+    </header>
+  );
+}
+
+function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
+  const { conversation_id, join_rule } = tribe;
+  const invited = invitations.value.some((i) => i.conversation_id === conversation_id);
+  const does = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () => void post(method, { conversation_id }).then(soon, () => {}).then(renew);
+  if (tribe.banned || tribe.ends_at) return null;
+  if (invited || join_rule === 'OPEN') return <><button class="button main" disabled={!open.value} onClick={does('Groups.Join')}>{t.join}</button>{invited && <button class="button" onClick={does('Groups.Decline')}>{t.decline}</button>}</>;
+  if (tribe.requested) return <button class="button" onClick={does('Groups.WithdrawRequest')}>{say.withdraw}</button>;
+  return join_rule === 'BY_REQUEST' ? <button class="button main" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.askToJoin(tribe, renew))}>{say.askToJoin}</button> : null;
+}
+
+/** Standing says what the person must know first: that they cannot do something, and why. */
+function Standing({ tribe }: { tribe: Known }) {
+  const { conversation_id, ends_at } = tribe;
+  const restriction = dialog(conversation_id)?.info?.special?.restriction;
+  const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
+  const note = (icon: IconName, says: string, warn = true, more?: preact.ComponentChildren) => <p class={warn ? 'notice warn' : 'notice'} role="status"><Icon name={icon} /><span class="grow">{says}</span>{more}</p>;
+  return (
+    <>
+      {ends_at ? note('warn', say.endsAt(ahead(ends_at)), true, tribe.role === 'OWNER' && <button class="button little" onClick={() => void post('Tribes.Restore', { conversation_id })}>{say.restore}</button>) : null}
+      {tribe.banned && note('block', say.banned)}
+      {restriction && note('lock', restriction.until ? say.restrictedUntil(ahead(restriction.until)) : say.restricted)}
+      {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', say.nameLost)}
+      {!tribe.role && tribe.requested && note('clock', say.requested, false)}
+      {!tribe.role && invited && note('letter', t.invitedBy(nameOf(person(invited.by!))), false)}
+    </>
+  );
+}
+
+/** Around leads to the tribe's chats in which the person is, and to their other tribes. */
+function Around({ tribe }: { tribe: Known }) {
+  const chats = tribe.groups.filter((g) => dialog(g.conversation_id!));
+  const others = tribes.value.filter((d) => d.conversation_id !== tribe.conversation_id);
+  return (
+    <nav class="menu around" aria-label={say.elsewhere}>
+      {chats.length > 0 && <h2>{say.yourChats}</h2>}
+      {chats.map((g) => <a key={g.conversation_id} href={toChat(g.conversation_id!)}><Icon name="chats" /><span class="grow cut" dir="auto">{g.name}</span><Unread dialog={dialog(g.conversation_id!)} /></a>)}
+      {others.length > 0 && <h2>{tribe.role ? say.otherTribes : say.yourTribes}</h2>}
+      {others.map((d) => <a key={d.conversation_id} href={toTribe(d.conversation_id!)}><TribeFace tribe={cardOf(d)} size={24} /><span class="grow cut" dir="auto">{d.info?.name}</span><Unread dialog={d} /></a>)}
+    </nav>
+  );
+}

@@ -1,0 +1,87 @@
+// The screen of tribes: on the left the person's tribes, or the one that is open; on the right what they have chosen.
+//
+// After #/t come: <id>, <id>/<seq of a post>, <id>/<part>, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
+
+import { oneStop } from '../look/arrows.ts';
+import { Face } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { openOwn } from '../people/follows.ts';
+import { route, toTribe } from '../route.ts';
+import { isMuted, type Dialog } from '../store/dialog.ts';
+import { tribes } from '../store/state.ts';
+import { brief, number, t } from '../text/all.ts';
+import { activity, cards } from './own.ts';
+import { later, TribeFace } from './parts.tsx';
+import { say } from './words.ts';
+
+const lists = { activity: 'bell', favourites: 'star', seen: 'clock' } as const;
+export type List = keyof typeof lists;
+
+const found = () => later(import('./found.tsx'), (m) => m.found());
+
+export function Tribes() {
+  const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];
+  const conversation = Number(first);
+  if (Number.isSafeInteger(conversation) && conversation > 0) return <Lazy key={conversation} load={() => import('./tribe.tsx')} what="Tribe" props={{ conversation, part, tag }} />;
+  return (
+    <>
+      <Home at={first} />
+      {first === 'of' && part ? <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
+        : Object.hasOwn(lists, first) ? <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
+          : <section class="talk empty"><Welcome /></section>}
+    </>
+  );
+}
+
+/** Home has the person's tribes, and their own lists. */
+export function Home({ at }: { at?: string }) {
+  const unread = activity.value.filter((n) => n.unread).length;
+  return (
+    <section class="side" aria-label={t.tribes}>
+      <header class="bar"><h1 class="grow">{t.tribes}</h1><button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}><Icon name="plus" /></button></header>
+      <div class="scroll">
+        {tribes.value.length ? <ul class="dialogs" {...oneStop}>{tribes.value.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}</ul>
+          : <><p class="small soft none-yet">{say.noTribes}</p><div class="on-phone"><Welcome /></div></>}
+        <nav class="menu yours" aria-label={say.yours}>
+          <button onClick={() => void openOwn()}><Icon name="megaphone" /><span class="grow cut">{say.yourPage}</span></button>
+          {(Object.keys(lists) as List[]).map((list) => (
+            <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}><Icon name={lists[list]} /><span class="grow cut">{say.lists[list]}</span>
+              {list === 'activity' && unread > 0 && <span class="badge">{number(unread)}<span class="sr"> {t.unreadWord}</span></span>}</a>
+          ))}
+        </nav>
+      </div>
+    </section>
+  );
+}
+
+export const cardOf = ({ conversation_id, info }: Dialog) => ({ ...cards.value.find((c) => c.conversation_id === conversation_id), conversation_id, name: info?.name });
+
+export const Unread = ({ dialog: d }: { dialog?: Dialog }) => (d?.state?.unread
+  ? <span class={isMuted(d) ? 'badge quiet' : 'badge'}>{number(d.state.unread)}<span class="sr"> {t.unreadWord}</span></span> : null);
+
+function Row({ dialog: d }: { dialog: Dialog }) {
+  const card = cardOf(d);
+  return (
+    <a href={toTribe(d.conversation_id!)} data-item tabIndex={-1}>
+      <TribeFace tribe={card} />
+      <span class="two">
+        <span><b class="name cut" dir="auto">{card.name}</b>{isMuted(d) && <Icon name="quiet" small />}{d.state?.last && <time>{brief(d.state.last.at!)}</time>}</span>
+        <span><span class="say cut">{card.ends_at ? say.dissolved : t.members(d.info?.members ?? 0)}</span><Unread dialog={d} /></span>
+      </span>
+    </a>
+  );
+}
+
+function Welcome() {
+  const some = tribes.value.length > 0;
+  return (
+    <div class="welcome">
+      <div class="comb">{['dawn', 'cove', 'dusk'].map((art) => <Face key={art} id={art} name="" picture={`/art/${art}.svg`} shape="tribe" />)}</div>
+      <h2>{some ? say.chooseTribe : say.findPeople}</h2>
+      <p class="soft">{say.whatATribeIs}</p>
+      <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>{say.found}</button>
+      {!some && <p class="small faint">{say.orByLink}</p>}
+    </div>
+  );
+}

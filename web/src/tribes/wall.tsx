@@ -1,0 +1,112 @@
+// The posts of a tribe or of a page: the pinned ones, then the latest first. One of them can be open above the others.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import { askFor } from '../files/offer.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { askPins, pins } from '../messages/pins.tsx';
+import { seen } from '../messages/reading.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { saidIn } from '../store/said.ts';
+import { dialog, me } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { shifts, useHeard, useListed, useWaiting } from './asked.ts';
+import { later, Nothing, toWall, type Rights } from './parts.tsx';
+import { Kept, Unsent } from './post.tsx';
+import type { Begin } from './write.tsx';
+import { say } from './words.ts';
+
+interface Props {
+  conversation: number; // 0: it is the page of somebody whom the person does not follow.
+  page?: string; // Whose page it is.
+  rights: Rights;
+  tag?: string;
+  opened?: number; // The post that is open above the others.
+}
+
+export function Wall({ conversation, page, rights, tag: hashtag, opened }: Props) {
+  const d = dialog(conversation);
+  const { list, again, more } = useListed(
+    (cursor) => (page ? call('Posts.OfPerson', { user_id: page, cursor, hashtag }) : call('Posts.List', { conversation_id: conversation, cursor, hashtag })),
+    (r) => r.posts, (event) => shifts(event, conversation) || (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
+  );
+  const posts = list?.items ?? [];
+  const waiting = useWaiting(hashtag ? [] : saidIn(conversation), again);
+  const pinned = d && !hashtag ? pins(conversation).value.flatMap((p) => p.message?.seq ?? []) : [];
+  const fresh = useFresh(hashtag ? undefined : d, posts[0]?.seq ?? 0, again);
+  const [end, last] = [useRef<HTMLDivElement>(null), useRef<number>(undefined)];
+  last.current = opened ?? last.current;
+  useEffect(() => { if (d && open.value && !hashtag) void askPins(conversation); }, [Boolean(d), open.value]);
+  useEffect(() => { if (d && list && !hashtag && !opened && !fresh.n) seen(conversation, d.state?.head ?? 0); }, [d?.state?.head, d?.state?.unread, list, opened, fresh.n]);
+  useEffect(() => {
+    if (!list?.page.cursor) return;
+    const watch = new IntersectionObserver((all) => { if (all.at(-1)!.isIntersecting) { watch.disconnect(); void more(); } }, { root: end.current!.closest('.scroll'), rootMargin: '100% 0px' });
+    watch.observe(end.current!);
+    return () => watch.disconnect();
+  }, [list]);
+  const one = (seq: number) => {
+    const listed = posts.find((p) => p.seq === seq);
+    return <Kept key={seq} conversation={listed?.conversation_id ?? conversation} seq={seq} listed={listed} rights={rights} pinned={pinned.includes(seq)} closed={opened ? undefined : last.current} />;
+  };
+  const show = () => void fresh.show().then(() => end.current?.closest('.scroll')?.scrollTo({ top: 0 }));
+  const writes = d && rights.includes('SEND');
+  return (
+    <>
+      {hashtag ? <header class="heading"><a class="icon" href={toWall({ conversation_id: conversation, page_of: page })} aria-label={t.back}><Icon name="back" /></a><h2 dir="auto">#{hashtag}</h2></header>
+        : writes && <Prompt dialog={d} rights={rights} />}
+      {fresh.n > 0 && <p class="fresh" role="status"><button class="button main" onClick={show}><Icon name="send" small />{d?.info?.large ? say.newPosts : say.nNewPosts(fresh.n)}</button></p>}
+      {waiting.toReversed().map((s) => <Unsent key={s.id} sending={s} page={page} />)}
+      {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
+      {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+      {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && (
+        <Nothing icon={hashtag ? 'search' : 'write'} title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts} says={hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead} />
+      )}
+      <div class="edge-of" ref={end} />
+    </>
+  );
+}
+
+/** useFresh counts the posts that have come since the list was loaded. They wait for a tap, so that nothing moves under a finger. */
+function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<void>) {
+  const seqs = useSignal<readonly number[]>([]);
+  useHeard(async (event) => {
+    if (!d || event.conversation !== d.conversation_id || (event.type !== 'Veiled' && event.type !== 'MessageSent')) return;
+    const seq = event.seq!;
+    // In a large tribe thousands would ask at once. Elsewhere a post that is not for the person is no news.
+    const got = d.info?.large ? {} : await call('Posts.Get', { conversation_id: d.conversation_id!, seq }).then((r) => r.post, () => undefined);
+    if (!got) return;
+    if (!newest || got.by === me.value) void again();
+    else seqs.value = [...seqs.value.slice(-98), seq];
+  });
+  const show = async () => {
+    const before = seqs.value;
+    await again();
+    seqs.value = seqs.value.filter((seq) => !before.includes(seq));
+  };
+  return { n: seqs.value.filter((seq) => seq > newest).length, show };
+}
+
+function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
+  const write = (begin?: Begin) => later(import('./write.tsx'), (m) => m.write(d, rights, begin));
+  return (
+    <div class="card prompt">
+      <button class="grow" aria-haspopup="dialog" onClick={() => write()}><PersonFace id={me.value} size={36} />{d.info?.page_of ? say.writeOnPage : say.writeToTribe}</button>
+      {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={say.addPictures} title={say.addPictures} onClick={() => askFor('image/*', true, (files) => write({ files }))}><Icon name="photo" /></button>}
+      {rights.includes('SEND_POLLS') && <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}><Icon name="poll" /></button>}
+    </div>
+  );
+}
+
+/** Layers keeps a list where it was while one of its posts is open. */
+export function Layers({ conversation, seq, rights, children }: { conversation: number; seq?: number; rights?: Rights; children?: ComponentChildren }) {
+  return (
+    <div class="layers">
+      {children && <div class="layer" inert={Boolean(seq)}>{children}</div>}
+      {seq ? <Lazy key={`${conversation} ${seq}`} load={() => import('./thread.tsx')} what="OpenPost" props={{ conversation, seq, rights }} /> : null}
+    </div>
+  );
+}
