@@ -60,7 +60,8 @@ func Deserted(tx *entity.Tx) bool {
 		return false
 	}
 	info := Info.Edit(tx)
-	info.Name, info.Announcement = "", ""
+	info.Name, info.Announcement, info.Roles = "", "", nil
+	ClearAdminLog(tx)
 	Info.Put(tx, info)
 	return true
 }
@@ -74,8 +75,8 @@ func TakeBack(tx *entity.Tx, seq uint64) {
 }
 
 // Stands reports whether a message exists and was not revoked.
-func Stands(tx *entity.Tx, seq uint64) bool {
-	if e := tx.Event(seq); e != nil {
+func Stands(v entity.Viewer, seq uint64) bool {
+	if e := v.Event(seq); e != nil {
 		sent, ok := e.Body.(*pb.MessageSent)
 		return ok && !sent.Revoked
 	}

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/entity"
@@ -75,7 +76,10 @@ func Can(v entity.Viewer, m *pb.Member, right pb.Right_Kind) bool { return Right
 // Require returns the caller's member row, or an error if they are not a member or lack a right.
 func Require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me, err := RequireMember(v)
-	if err != nil {
+	switch {
+	case err != nil && IsThread(v):
+		return requireInThread(v, right)
+	case err != nil:
 		return nil, err
 	}
 	return me, RequireRight(v, me, right)
@@ -87,6 +91,10 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 		return nil
 	}
 	switch info := Of(v); {
+	case IsThread(v) && right == pb.Right_SEND:
+		return entity.Errorf(entity.Denied, "%s", cmp.Or(Above(v, m.UserId).GetRefusal(), "you cannot write comments here"))
+	case IsThread(v):
+		return entity.Errorf(entity.Denied, "you cannot %s", acts[right])
 	case info.GetFrozen():
 		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", acts[right])
 	case restricted(v, m).Has(right):
@@ -95,10 +103,18 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 		return entity.Errorf(entity.Denied, "your role does not let you %s", acts[right])
 	case granted(info, m).Has(right):
 		return entity.Errorf(entity.Denied, "the tribe does not let you %s", acts[right])
-	case !ofRank(info, pb.Role_ADMIN).Has(right):
+	case !ofRank(info.GetPermissions(), pb.Role_ADMIN).Has(right):
 		return entity.Errorf(entity.Denied, "only the owner can %s", acts[right])
 	}
 	return entity.Errorf(entity.Denied, "only admins can %s", acts[right])
+}
+
+// RequireUndenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
+func RequireUndenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
+	if Denied(v, m).Has(right) || Of(v).GetUnder() != 0 && m.UserId != "" && deniedAbove(v, m).Has(right) {
+		return RequireRight(v, m, right)
+	}
+	return nil
 }
 
 // RequireOwner returns an error unless a member is the owner. act completes the sentence "only the owner can …".
@@ -109,10 +125,13 @@ func RequireOwner(m *pb.Member, act string) error {
 	return nil
 }
 
-// RightsOf returns all that a member may do now. A former member may do nothing.
+// RightsOf returns all that a member may do now. A former member may do nothing. In a thread, the tribe or the page decides.
 func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	info := Of(v)
-	if !present(m) {
+	switch {
+	case info.GetType() == pb.Conversation_THREAD && m.GetUserId() != "":
+		return SetOf(Above(v, m.UserId).GetRights()...)
+	case !present(m):
 		return 0
 	}
 	rights := granted(info, m) &^ denied(v, info, m)
@@ -122,11 +141,19 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	return rights
 }
 
+// RightsHere is RightsOf without what a tribe above takes away. It asks nobody.
+func RightsHere(v entity.Viewer, m *pb.Member) Rights {
+	if !present(m) {
+		return 0
+	}
+	return granted(Of(v), m) &^ Denied(v, m)
+}
+
 // Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
 func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
 
 func granted(info *pb.Conversation, m *pb.Member) Rights {
-	rights := ofRank(info, m.GetRole())
+	rights := ofRank(info.GetPermissions(), m.GetRole())
 	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // What a subscriber did would show them.
 		return rights
 	}
@@ -138,8 +165,8 @@ func granted(info *pb.Conversation, m *pb.Member) Rights {
 	return rights
 }
 
-func ofRank(info *pb.Conversation, rank pb.Role) Rights {
-	p, rights := info.GetPermissions(), everyday
+func ofRank(p *pb.Permissions, rank pb.Role) Rights {
+	rights := everyday
 	if rank >= pb.Role_ADMIN {
 		rights |= Moderating
 	} else {
@@ -163,9 +190,9 @@ func denied(v entity.Viewer, info *pb.Conversation, m *pb.Member) (rights Rights
 	if m.GetRole() == pb.Role_OWNER {
 		return rights
 	}
-	if len(m.GetRoles()) > 0 {
+	if len(m.GetRoles())+len(m.GetLapsedRoles()) > 0 {
 		for _, role := range info.Roles {
-			if slices.Contains(m.Roles, role.Id) {
+			if Has(m, role.Id) {
 				rights |= SetOf(role.Denies...)
 			}
 		}

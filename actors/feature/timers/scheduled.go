@@ -22,6 +22,9 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if err != nil {
 		return nil, err
 	}
+	if conversation.IsThread(tx) {
+		return nil, entity.Errorf(entity.Invalid, "a comment cannot be scheduled")
+	}
 	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
 	if err := accept(tx, row, nil); err != nil {
 		return nil, err
@@ -51,8 +54,10 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	case wait > most:
 		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.Period(most))
 	}
-	row.Content, err = conversation.Accept(tx, row.Content, replaced)
-	return err
+	if row.Content, err = conversation.Accept(tx, row.Content, replaced); err != nil {
+		return err
+	}
+	return conversation.RequireContent(tx, row.Content) // Now, while they can be told. It is checked again when it is sent.
 }
 
 // put stores a message, sets its timer and informs the author's devices.
