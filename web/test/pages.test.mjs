@@ -1,19 +1,36 @@
 // People's pages, and those who follow them.
 
+import assert from 'node:assert/strict';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
 /** goes leads somebody to another screen. */
 const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
 
+const post = (person, text) => person.page.getByRole('article', { name: 'Post by Ann' }).filter({ hasText: text });
+
+async function publishes(person, text, readers) {
+  await person.page.getByRole('button', { name: 'Write on your page' }).click();
+  await person.page.getByRole('textbox', { name: 'Text of the post' }).fill(text);
+  await person.page.getByRole('combobox', { name: 'Who sees it' }).selectOption(readers);
+  await person.page.getByRole('button', { name: 'Publish' }).click();
+  await post(person, text).waitFor();
+}
+
 story('who is accepted as a follower reads a page, until they are removed', async (world) => {
   const ann = await world.person('Ann');
   const bob = await world.person('Bob');
   await goes(ann, '#/settings/profile');
   await ann.page.getByRole('button', { name: 'Write something' }).click();
-  await ann.writes('good morning');
-  await ann.sees('good morning');
+  await publishes(ann, 'good morning', 'Your followers');
+  await publishes(ann, 'hello, world', 'Everyone');
 
+  await goes(bob, `#/people/${ann.id}`);
+  await bob.page.getByRole('link', { name: 'Public posts' }).click();
+  await post(bob, 'hello, world').waitFor();
+  assert.equal(await post(bob, 'good morning').count(), 0, 'a stranger reads what is for followers');
+  await post(bob, 'hello, world').getByRole('link', { name: '0 comments' }).click();
+  await bob.page.getByText('Follow this person to comment').waitFor();
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('button', { name: 'Follow', exact: true }).click();
   await bob.page.getByText('You have asked to follow them').waitFor();
@@ -21,8 +38,9 @@ story('who is accepted as a follower reads a page, until they are removed', asyn
   await ann.page.getByRole('button', { name: 'Want to follow you' }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Accept' }).click();
   await bob.page.getByRole('button', { name: 'You follow them' }).click();
-  await bob.sees('good morning');
-  await bob.page.getByText('Only Ann writes here').waitFor();
+  await post(bob, 'good morning').getByText('visible to followers').waitFor();
+  await bob.row('Ann').getByText('hello, world').waitFor();
+  await world.pictured(bob, 'tribes-page');
 
   await ann.page.keyboard.press('Escape');
   await ann.page.getByRole('button', { name: 'Followers' }).click();

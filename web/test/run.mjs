@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
 import { shared } from './world.mjs';
 import './town.test.mjs'; // First, because it waits longest.
+import './tribes.test.mjs';
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';

@@ -1,0 +1,7 @@
+// Who is in a tribe, with all that moderators have for that in a group.
+
+import { Crowd } from '../groups/crowd.tsx';
+import { useGroup } from '../groups/details.tsx';
+import type { Dialog } from '../store/dialog.ts';
+
+export const TribeMembers = ({ dialog: d }: { dialog: Dialog }) => <Crowd dialog={d} group={useGroup(d.conversation_id!)} />;

@@ -1,0 +1,244 @@
+// Tribes: founding one, posts and who reads them, comments, reports and bans.
+
+import assert from 'node:assert/strict';
+import { picture } from './samples.mjs';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
+
+const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
+const sheet = (person) => person.page.getByRole('dialog');
+const button = (where, name) => (where.id ? where.page : where).getByRole('button', { name, exact: typeof name === 'string' });
+const post = (person, text) => person.page.getByRole('article', { name: /^Post by/ }).filter({ hasText: text });
+const comment = (person, text) => person.page.getByRole('article', { name: /^Comment by/ }).filter({ hasText: text });
+const gone = (what) => what.waitFor({ state: 'detached' });
+const opens = (person, text) => post(person, text).getByRole('link', { name: /^\d+ comments?$/ }).click();
+const visits = (person, part) => person.page.getByRole('navigation', { name: 'What to show' }).getByRole('link', { name: part }).click();
+
+/** chooses does something with a post or a comment, by its menu. */
+async function chooses(person, what, action) {
+  await what.getByRole('button', { name: /^What to do with this/ }).first().click();
+  await person.page.getByRole('menuitem', { name: action }).click();
+}
+
+async function gives(person, by, files) {
+  const [chooser] = await Promise.all([person.page.waitForEvent('filechooser'), by.click()]);
+  await chooser.setFiles(files);
+}
+
+async function comments(person, text) {
+  await person.page.getByRole('textbox', { name: 'Write a comment' }).fill(text);
+  await button(person, 'Send').click();
+  await comment(person, text).waitFor();
+}
+
+/** fits fails if anything makes the page scroll sideways. */
+async function fits({ page }) {
+  const wide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('.scroll')].filter((el) => el.scrollWidth > el.clientWidth).map((el) => el.className));
+  assert.deepEqual(wide, [], 'something is wider than the phone');
+}
+
+story('three people found a tribe, post pictures, quarrel, report and ban, and one reads it all on a phone', async (world) => {
+  const [ann, bob, cat] = await Promise.all([world.person('Ann', { viewport: { width: 1440, height: 900 }, permissions: ['geolocation'], geolocation: { latitude: 22.38, longitude: 114.27 } }), world.person('Bob'), world.person('Cat', phone)]);
+  for (const p of [ann, bob, cat]) await p.call('Profiles.Change', { request_id: 'face', first_name: p.name, avatar: `/art/${p.name.toLowerCase()}.svg` });
+  const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => picture(art, 900, 600)));
+  await ann.page.getByRole('link', { name: 'Tribes' }).click();
+  await ann.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+  await world.pictured(ann, 'tribes-none');
+  await button(ann, 'Found a tribe').last().click();
+  await gives(ann, button(ann, 'Add a cover'), photos[3]);
+  await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
+  await sheet(ann).getByLabel('What it is about').fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
+  await sheet(ann).getByLabel('Tags').fill('Kayak, sea, sundays');
+  await sheet(ann).getByRole('textbox', { name: 'Rules' }).fill('1. Always wear a life jacket\n2. Be kind: everybody capsizes once\n3. Nobody paddles home alone');
+  await sheet(ann).getByRole('radio', { name: /^Public/ }).check();
+  await sheet(ann).getByRole('combobox', { name: 'Joining' }).selectOption('By request');
+  await sheet(ann).getByLabel('A question').fill('Can you swim?');
+  await sheet(ann).getByRole('switch', { name: 'Home area' }).click();
+  await world.pictured(ann, 'tribes-found');
+  await button(ann, 'Create').click();
+  await ann.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+  await button(ann, 'Show its home area').click();
+  await ann.page.getByText(/At home around 22\.\d\d, 114\.\d\d/).waitFor();
+  const link = new URL(ann.page.url()).hash;
+  const conversation_id = Number(link.split('/')[2]);
+
+  await gives(ann, button(ann, 'Add pictures'), photos.slice(0, 3));
+  await sheet(ann).getByRole('textbox').fill('Nineteen of us went round Sharp Island this morning, and nobody got wet who didn’t want to. The #caves on the east side are open again, but only below half tide.');
+  await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
+  await sheet(ann).getByText('also outside the tribe').waitFor();
+  await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
+  await world.pictured(ann, 'tribes-write');
+  await button(ann, 'Publish').click();
+  await post(ann, 'Nineteen').getByText('visible to everyone').waitFor();
+
+  for (const [p, answer] of [[bob, 'Like a fish'], [cat, 'Well enough']]) {
+    await goes(p, link);
+    await until(3, () => post(p, 'Nineteen').getByRole('button', { name: 'Photo' }).count());
+    if (p === bob) await world.pictured(bob, 'tribes-stranger');
+    await button(p, 'Ask to join').click();
+    await sheet(p).getByText('Can you swim?').waitFor();
+    await sheet(p).getByRole('textbox').fill(answer);
+    await button(p, 'Send').click();
+    await p.page.getByText('You have asked to join').waitFor();
+  }
+  await visits(ann, 'Members');
+  for (const p of [bob, cat]) await ann.call('Groups.Decide', { conversation_id, request_id: p.id, user_id: p.id, approve: true });
+  await button(cat, 'Joined').waitFor();
+  await world.pictured(ann, 'tribes-members');
+  await visits(ann, 'Chats');
+  await button(ann, 'New chat').click();
+  await sheet(ann).getByRole('textbox').fill('Tides and weather');
+  await button(ann, 'Create').click();
+  await ann.writes('High water at nine');
+  assert.equal(await ann.row('Harbour Paddlers').count(), 0, 'a tribe is among the chats');
+  await visits(bob, 'Chats');
+  await button(bob, /^Join Tides/).waitFor();
+  await world.pictured(bob, 'tribes-chats');
+  await button(bob, /^Join Tides/).click();
+  await bob.sees('High water at nine');
+
+  for (const p of [ann, bob]) await goes(p, link);
+  await post(cat, 'Nineteen').getByRole('button', { name: 'Like, 0' }).click();
+  await post(ann, 'Nineteen').getByRole('button', { name: 'Like, 1' }).waitFor();
+  for (const p of [ann, bob, cat]) await opens(p, 'Nineteen');
+  await comments(cat, 'The light in the caves was wonderful!');
+  await comment(bob, 'wonderful').getByRole('button', { name: 'Reply' }).click();
+  await comments(bob, 'You would know, you held everybody up for an hour');
+  await comment(cat, 'held everybody up').getByRole('button', { name: 'Reply' }).click();
+  await comments(cat, 'I was helping a beginer');
+  await chooses(cat, comment(cat, 'beginer'), 'Edit');
+  await cat.page.getByRole('textbox').fill('I was helping a beginner, as the rules say');
+  await button(cat, 'Save').click();
+  await comment(ann, 'as the rules say').getByRole('button', { name: 'Like, 0' }).click();
+  await comments(bob, 'People like Cat should stay on the beach');
+  await comment(ann, 'stay on the beach').waitFor();
+  await world.pictured(ann, 'tribes-comments');
+  await chooses(cat, comment(cat, 'stay on the beach'), 'Report');
+  await sheet(cat).getByRole('radio', { name: 'Harassment' }).check();
+  await sheet(cat).getByRole('textbox').fill('This is the third time');
+  await world.pictured(cat, 'tribes-report');
+  await button(cat, 'Report').click();
+  await fits(cat);
+
+  await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
+  await bob.page.getByText('A moderator has restricted you').waitFor();
+  await visits(ann, /Reports 1/);
+  const report = ann.page.getByRole('article', { name: 'Report about Bob' });
+  await report.getByText('This is the third time').waitFor();
+  await world.pictured(ann, 'tribes-reports');
+  await button(report, 'Ban the author').click();
+  await sheet(ann).getByRole('button', { name: /^(Remove|Ban)/ }).click();
+  await bob.page.getByRole('heading', { name: 'This post is not for you' }).waitFor();
+  await button(report, 'Remove it').click();
+  await sheet(ann).getByRole('textbox').fill('Rule 2: be kind');
+  await button(ann, 'Remove').click();
+  await gone(comment(cat, 'stay on the beach'));
+  await bob.page.getByRole('link', { name: 'Back to the posts' }).click();
+  await bob.page.getByText('A moderator has banned you').waitFor();
+  assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
+  await world.pictured(bob, 'tribes-banned');
+  await goes(bob, '#/t/activity');
+  await bob.page.getByText('Rule 2: be kind').waitFor();
+  await world.pictured(bob, 'tribes-activity');
+  await visits(ann, 'Joined and left');
+  await ann.page.getByText('Was banned · Ann').waitFor();
+  await world.pictured(ann, 'tribes-records');
+
+  await cat.page.getByRole('link', { name: 'Back to the posts' }).click();
+  await visits(ann, 'Posts');
+  await button(ann, 'New poll').click();
+  for (const [name, text] of [['Question', 'Where do we go next Sunday?'], ['Option 1', 'Round the lighthouse'], ['Option 2', 'Up the river']]) await sheet(ann).getByLabel(name).fill(text);
+  await button(ann, 'Publish').click();
+  await button(cat, '1 new post').click();
+  await post(cat, 'next Sunday').getByRole('button', { name: 'Up the river' }).click();
+  await post(ann, 'next Sunday').getByText('1 vote').waitFor();
+  await chooses(ann, post(ann, 'Nineteen'), 'Pin');
+  await cat.page.getByRole('article').first().getByText('Pinned').waitFor();
+  await world.pictured(ann, 'tribes-posts');
+  await fits(cat);
+  await cat.page.getByRole('link', { name: '#caves' }).click();
+  await gone(post(cat, 'next Sunday'));
+  await post(cat, 'Nineteen').waitFor();
+
+  await visits(ann, 'Settings');
+  await button(ann, 'Dissolve tribe').click();
+  await button(sheet(ann), 'Dissolve tribe').click();
+  await cat.page.getByText('This tribe was dissolved').waitFor();
+  await world.pictured(ann, 'tribes-settings');
+  await button(ann, 'Restore').click();
+  await gone(cat.page.getByText('This tribe was dissolved'));
+  await button(cat, 'Joined').click();
+  await cat.page.getByRole('menuitem', { name: 'Leave tribe' }).click();
+  await button(cat, 'Leave tribe').click();
+  await cat.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+});
+
+story('a post is only for its readers, also where it is shared or kept, and is sent once from a bad network', async (world) => {
+  const [ann, bob, cat] = await Promise.all([world.person('Ann'), world.person('Bob'), world.reader('Cat')]);
+  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'film', name: 'Film Club 35', visibility: 'PUBLIC' });
+  for (const p of [bob, cat]) await p.call('Groups.Join', { conversation_id });
+  const talk = await world.direct(ann, bob);
+  await goes(ann, `#/t/${conversation_id}`);
+  await button(ann, 'Write to the tribe').click();
+  await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
+  await sheet(ann).getByRole('option', { name: 'Cat' }).click();
+  await button(ann, 'Add a link').click();
+  await sheet(ann).getByRole('textbox', { name: 'Link' }).fill('films.example/stalker');
+  await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
+  await button(sheet(ann), 'Bob').click();
+  await world.pictured(ann, 'tribes-chosen');
+  await ann.goesOffline();
+  await button(ann, 'Publish').click();
+  await ann.page.getByRole('article', { name: 'sending' }).waitFor();
+  await ann.page.reload();
+  ann.link.mend();
+  await post(ann, 'A surprise').getByText('visible to chosen people').waitFor();
+  const readBy = async (p) => (await p.call('Posts.List', { conversation_id })).posts?.length ?? 0;
+  assert.deepEqual(await Promise.all([ann, bob, cat].map(readBy)), [1, 1, 0]);
+
+  await button(post(ann, 'A surprise'), 'Share').click();
+  await ann.page.getByRole('menuitem', { name: 'Send to a chat' }).click();
+  await sheet(ann).getByText('Bob').click();
+  await button(ann, 'Send').click();
+  await bob.opens('Ann');
+  await bob.log.getByRole('link', { name: 'A surprise' }).waitFor();
+  await world.pictured(bob, 'tribes-shared');
+  await bob.log.getByRole('link', { name: 'A surprise' }).click();
+  await post(bob, 'A surprise').getByRole('link', { name: 'films.example' }).waitFor();
+  await button(bob, 'Favourite').click();
+  await goes(bob, '#/t/favourites');
+  await post(bob, 'A surprise').getByRole('link', { name: 'Film Club 35' }).waitFor();
+  await world.pictured(bob, 'tribes-favourites');
+  await chooses(ann, post(ann, 'A surprise'), 'Change who sees it');
+  await sheet(ann).getByRole('combobox').selectOption('Only you');
+  await button(ann, 'Save').click();
+  await gone(post(bob, 'A surprise'));
+  await goes(bob, `#/c/${talk}`);
+  await bob.log.getByText('This post is not for you').waitFor();
+  await goes(bob, '#/t/seen');
+  await button(bob, 'Delete this record').first().waitFor();
+  await world.pictured(bob, 'tribes-seen');
+  await bob.page.getByRole('switch', { name: 'Keep a record' }).uncheck();
+  await button(bob, 'Delete all records').click();
+  await button(bob, 'Delete').click();
+  await until({ paused: true }, () => bob.call('Browsing.List', {}));
+
+  // A long list comes in pages, and what a blocked person has written goes at once.
+  for (let i = 1; i <= 24; i++) await cat.call('Messages.Send', { conversation_id, content: { post: { text: { text: `Film ${i}. ${i === 24 ? 'w'.repeat(4000) : ''}` } } } });
+  await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
+  await bob.page.setViewportSize(phone.viewport);
+  await goes(bob, `#/t/${conversation_id}`);
+  await button(post(bob, 'Film 24.'), 'Read on').click();
+  await fits(bob);
+  await post(bob, 'Film 5.').scrollIntoViewIfNeeded();
+  await opens(bob, 'Film 1.');
+  await comments(bob, 'The first was the best');
+  await bob.page.keyboard.press('Escape');
+  const back = post(bob, 'Film 1.').getByRole('link', { name: '1 comment', exact: true });
+  await until(true, () => back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight));
+  await chooses(bob, post(bob, 'Film 1.'), 'Block Cat');
+  await button(bob, 'Block').click();
+  await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+});
