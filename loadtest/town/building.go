@@ -52,6 +52,9 @@ func (t *Town) build(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := together(t.Script.Tribes, func(c *Chat) error { return t.foundTribe(ctx, c) }); err != nil {
+		return err
+	}
 	// The list of chats begins with the latest message, so the first chat is built last.
 	for _, c := range slices.Backward(t.chats) {
 		if c.next >= c.Later || c.id == 0 {

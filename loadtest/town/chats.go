@@ -14,11 +14,12 @@ const everybody = "everybody"
 
 // readChat reads a file with a conversation. It begins with a description:
 //
-//	group: Sunday paddle 🛶           or "channel: NAME", or "direct: mama ann"
+//	group: Sunday paddle 🛶           or "channel: NAME", "tribe: NAME", or "direct: mama ann"
 //	    with: priya chen ann          the members; the first one creates it
 //	    about: Every Sunday at 07:30.
 //	    pinned: ann                   the users who have pinned it; also muted, archived
 //	    place: yes                    anybody may join it, and it is on the map; a group hides its history
+//	    rule: Be kind.                of a tribe
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //
@@ -32,6 +33,7 @@ const everybody = "everybody"
 //	    revoke: yes
 //	    photo: /art/dawn.svg          the text is its caption; "photo: painted" uploads a sunset
 //	    option: Saturday (ann chen)   makes the message a poll; the names are of voters
+//	    comment: chen Me too!         on a post in a tribe
 //
 // Messages below the line [unread] are unread for visitors. Messages below the line [later]
 // are not sent at the beginning, but gradually while a visitor is connected; there an empty
@@ -77,14 +79,14 @@ func (s *Script) open(c *Chat, b block) (err error) {
 		return err
 	}
 	switch c.Kind {
-	case "group", "channel":
+	case "group", "channel", "tribe":
 	case "direct":
 		if c.With, err = s.ids(b.line, c.Name); err != nil {
 			return err
 		}
 		c.Name = ""
 	default:
-		return b.errorf("%q is not a kind of conversation; it must be group, channel or direct", c.Kind)
+		return b.errorf("%q is not a kind of conversation; it must be group, channel, tribe or direct", c.Kind)
 	}
 	for _, l := range b.body {
 		if err := s.arrange(c, l); err != nil {
@@ -106,6 +108,8 @@ func (s *Script) arrange(c *Chat, l line) error {
 	switch key {
 	case "about":
 		c.About = value
+	case "rule":
+		c.Rules = append(c.Rules, value)
 	case "place":
 		c.Place = value == "yes"
 	case "with":
@@ -212,6 +216,12 @@ func (s *Script) follow(c *Chat, to *Line, l line) (actors []string, err error) 
 		to.Pin = value == "yes"
 	case "revoke":
 		to.Revoke = value == "yes"
+	case "comment":
+		by, text, _ := strings.Cut(value, " ")
+		if c.Kind != "tribe" || text == "" {
+			return nil, l.errorf("a comment needs a post in a tribe, a member and a text")
+		}
+		actors, to.Comments = []string{by}, append(to.Comments, Line{By: by, Text: text})
 	case "option":
 		text, voters, _ := strings.Cut(strings.TrimSuffix(value, ")"), " (")
 		actors, err = s.ids(l, voters)

@@ -20,7 +20,7 @@ func Read(files fs.FS) (*Script, error) {
 	if err := s.readPeople(files); err != nil {
 		return nil, err
 	}
-	names, err := fs.Glob(files, "chats/*.txt")
+	names, err := fs.Glob(files, "*/*.txt") // In the folders chats and tribes.
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,11 @@ func Read(files fs.FS) (*Script, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.Chats = append(s.Chats, c)
+		if c.Kind == "tribe" {
+			s.Tribes = append(s.Tribes, c)
+		} else {
+			s.Chats = append(s.Chats, c)
+		}
 	}
 	return s, s.check()
 }

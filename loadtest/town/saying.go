@@ -3,6 +3,7 @@ package town
 import (
 	"context"
 	"crypto/rand"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -132,8 +133,13 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 		before, _, _ := strings.Cut(l.Text, name)
 		text.Entities = append(text.Entities, &pb.TextEntity{Type: "mention", Value: id, Offset: units(before), Length: units(name)})
 	}
+	for _, at := range hashtag.FindAllStringIndex(l.Text, -1) {
+		text.Entities = append(text.Entities, &pb.TextEntity{Type: "hashtag", Offset: units(l.Text[:at[0]]), Length: units(l.Text[at[0]:at[1]])})
+	}
 	return content
 }
+
+var hashtag = regexp.MustCompile(`#\pL+`)
 
 // units returns the length of a text in UTF-16 code units, as clients count it.
 func units(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }

@@ -11,6 +11,7 @@ import (
 type Script struct {
 	People []*Person
 	Chats  []*Chat // the list of chats begins in this order
+	Tribes []*Chat // their lines are posts
 
 	topics  []*topic
 	answers map[string]answers // by language
@@ -38,10 +39,11 @@ type topic struct {
 
 // A Chat is a conversation with all of its messages.
 type Chat struct {
-	Kind  string // group, channel or direct
+	Kind  string // group, channel, direct or tribe
 	Name  string // of a group or a channel
 	About string
 	With  []string // user ids; the first one creates it
+	Rules []string // of a tribe
 	Place bool     // it is open, and on the map
 
 	Pinned, Muted, Archived []string // by whom
@@ -71,6 +73,7 @@ type Line struct {
 	Photo     string // the address of a picture, or painted; Text is the caption
 	Options   []Option
 	Reactions []Reaction
+	Comments  []Line // on a post
 }
 
 // An Option is one of the choices in a poll.

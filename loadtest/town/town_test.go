@@ -34,6 +34,7 @@ func TestErrorsInScriptsHaveTheirPlace(t *testing.T) {
 		{"chats/all.txt", "with: lev ann", "with: lev eve", "chats/all.txt:2: there is nobody with the user id \"eve\""},
 		{"chats/all.txt", "group", "room", "chats/all.txt:1: \"room\" is not a kind of conversation"},
 		{"chats/all.txt", "👋: ann", "wave: ann", "chats/all.txt:5: a message has no \"wave\""},
+		{"chats/all.txt", "👋: ann", "comment: ann Hi!", "chats/all.txt:5: a comment needs a post in a tribe"},
 		{"chats/all.txt", "with: lev ann", "with: ann lev", "one group must have everybody in it"},
 		{"chats/pair.txt", "lev: Still", "ann: Still", "chats/pair.txt:5: ann is a visitor"},
 		{"chats/pair.txt", "Still there?", "Hi!", "chats/pair.txt:5: lev has already said this"},

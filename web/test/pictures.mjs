@@ -27,6 +27,32 @@ const people = [['Priya', '/art/priya.svg'], ['Tomás', '/art/tomas.svg'], ['Е�
 /** Ann is here, and the others further and further to the north. */
 const geolocation = { latitude: 48.861, longitude: 2.336, accuracy: 20 };
 
+/** withTribes gives Ann a tribe with posts, comments and a report, and one that she can ask to join. */
+async function withTribes(ann, all) {
+  const [priya, tomas, elena, wang, max, sam] = all;
+  const photos = await Promise.all(['cove', 'bay', 'dusk', 'ridge', 'night'].map(async (art) => ({ image: { media: await upload(priya, await picture(art)) } })));
+  const about = { description: 'We paddle on Sundays, in nearly all weathers. Beginners can borrow a boat.', tags: ['kayak', 'море', 'sundays'], rules: 'Always wear a life jacket.\nBe kind: everybody capsizes once.\nNobody paddles home alone.' };
+  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'tribe', name: 'Harbour Paddlers', visibility: 'PUBLIC', cover: (await upload(ann, await picture('dawn'))).ref, ...about });
+  for (const p of all) await p.call('Groups.Join', { conversation_id });
+  await ann.call('Tribes.CreateGroup', { request_id: 'tides', tribe_id: conversation_id, name: 'Tides and weather' });
+  const posts = async (p, text, more, kind) => (await p.call('Messages.Send', { conversation_id, content: { post: { text: { text }, ...more } }, readers: { kind } })).seq;
+  await posts(wang, '有人想換一支碳纖維槳嗎？210 厘米，用了一季，只有一點刮痕。', {}, 'PUBLIC');
+  await posts(max, 'Tide tables for the whole winter, with the days on which the caves are open.', { link: { url: 'https://tides.example/harbour/winter' } });
+  const seq = await posts(priya, 'Nineteen of us went round Sharp Island this morning and nobody got wet who didn’t want to. The sea caves on the east side are open again, but only below half tide.', { items: photos.slice(0, 3) });
+  for (const p of [ann, tomas, wang]) await p.call('Reactions.React', { conversation_id, seq, emoji: ['❤'] });
+  const thread = (await ann.call('Comments.Open', { conversation_id, seq })).conversation_id;
+  const first = await ann.says(thread, 'Who took the second picture?');
+  const rude = await sam.says(thread, 'Somebody who should have been paddling', { reply: { seq: first } });
+  await max.says(thread, 'That was me, and I had stopped for a seal.', { reply: { seq: rude } });
+  await wang.says(thread, '洞里的光太美了！下次想带我妹妹一起去。');
+  await elena.says(thread, 'Спасибо, что подождали меня у мыса. В следующий раз возьму весло полегче.');
+  await max.call('Reports.Send', { conversation_id, place_id: thread, seq: rude, reason: 'RULES', text: 'Rule 2' });
+  await ann.call('Favourites.Set', { conversation_id, seq, on: true, folder: 'Trips' });
+  await priya.call('Messages.Send', { conversation_id: (await priya.call('Pages.Open', {})).conversation_id, content: { post: { text: { text: 'My year on the water' }, items: photos } }, readers: { kind: 'PUBLIC' } });
+  const listed = await tomas.call('Tribes.Create', { request_id: 'tribe', name: 'Night Walkers of the Left Bank and Friends', visibility: 'LISTED', description: 'We set out when the last tram has gone.' });
+  return { tribe: conversation_id, posted: seq, listed: listed.conversation_id };
+}
+
 /** town fills somebody's chats, and returns the addresses of what is in them. */
 async function town(world, ann) {
   const all = [];
@@ -84,7 +110,7 @@ async function town(world, ann) {
   for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
-  return { ...await withFiles(world, ann, priya, tomas), ann, priya, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+  return { ...await withFiles(world, ann, priya, tomas), ...await withTribes(ann, all), ann, priya, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
 }
 
 /** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
@@ -111,7 +137,7 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples }) => {
+const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, tribe, posted, listed }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
@@ -207,6 +233,13 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
       for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
       await page.locator('.lives').waitFor({ state: 'detached' });
     }],
+    tribes: ['#/t'],
+    'tribes-found': ['#/t', async (page) => { await page.locator('.side .bar .icon').click(); await page.locator('.founding').waitFor(); }],
+    'tribes-write': [`#/t/${tribe}`, async (page) => { await page.locator('.prompt > .grow').click(); await page.locator('.writing').waitFor(); }],
+    'tribes-stranger': [`#/t/${listed}`],
+    ...Object.fromEntries(Object.entries({ posts: '', comments: posted, ...Object.fromEntries(['chats', 'members', 'about', 'reports', 'records', 'settings'].map((p) => [p, p])) }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]])),
+    ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
+    'tribes-page': [`#/t/of/${priya.id}`],
     people: ['#/people'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],
@@ -240,7 +273,7 @@ async function show(view, user, screens) {
     await page.waitForLoadState('networkidle');
     await act?.(page);
     await page.waitForLoadState('networkidle');
-    if (name.startsWith('files')) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
+    if (/^(files|tribes)/.test(name)) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
     await page.screenshot({ path: `${folder}/${name}-${view}.png` });
   }
   await context.close();
