@@ -14,21 +14,22 @@ import (
 // thousand joins would fill the log. Enter then returns the seq of the last event, which is
 // BecameLarge if these members have made it so.
 func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
-	return enter(tx, said, role, pb.Admission_HOW_UNSPECIFIED, users)
+	return enter(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
 }
 
 // Admit is Enter for ordinary members of a conversation with admins. Their rows and the admin log say how they have come.
-func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, users ...string) error {
+// by is the member number of whoever has let them in; 0: nobody.
+func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
 		for _, user := range users {
 			Audit(tx, &pb.AdminAct{What: pb.AdminAct_JOINED, UserId: user, How: how})
 		}
 	}
-	_, err := enter(tx, said, pb.Role_MEMBER, how, users)
+	_, err := enter(tx, said, pb.Role_MEMBER, how, by, users)
 	return err
 }
 
-func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, users []string) (uint64, error) {
+func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins)
 	if info.HistoryHidden {
@@ -55,8 +56,20 @@ func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_Ho
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
 	}
+	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.Under != 0 {
+		entered, _ := entity.Defined[gate](tx, "tribes")
+		return seq, entered(tx, users, by)
+	}
 	return seq, nil
 }
+
+// TribeGate declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
+// would not do: there are many doors, and large conversations have no events for joins.
+func TribeGate(entered func(tx *entity.Tx, users []string, by uint32) error) entity.Part {
+	return entity.Define("tribes", gate(entered))
+}
+
+type gate func(tx *entity.Tx, users []string, by uint32) error
 
 // TakingPart returns those of some users who are members, and have shown that they want to be: they have
 // joined by themselves, or have written something. An app brings together whom it likes.

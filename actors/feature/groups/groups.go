@@ -54,6 +54,8 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(leave),
 	entity.Command(dissolve),
 	entity.Command(dissolvePage),
+	entity.Command(takeOut),
+	entity.Command(disbandForTribe),
 	entity.Before(forgotten),
 
 	entity.Command(createRole),
@@ -79,6 +81,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(createLink),
 	entity.Query(listLinks),
 	entity.Command(revokeLink),
+	entity.After(permitted),
 
 	entity.Query(adminLog),
 	entity.Command(purgeLog),
@@ -156,7 +159,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		ConversationId: req.ConversationId, Name: info.Name, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
-		Type: info.Type, Signatures: info.Signatures, Large: info.Large,
+		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.Under,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsKept(v).Milliseconds(),
 	}
 	for _, role := range info.Roles {
@@ -213,9 +216,8 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if proto.Equal(old, info) {
 		return &pb.ChangeGroupResponse{}, nil // Nothing changes, so there is no event.
 	}
-	auditSettings(tx, old, info)
+	conversation.AuditSettings(tx, old, info)
 	conversation.Info.Put(tx, info)
-	reviewLinks(tx)
 	tx.Emit(&pb.GroupChanged{
 		Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(),
 		HistoryHidden: info.HistoryHidden, JoinRule: info.JoinRule,

@@ -1,0 +1,66 @@
+package groups
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// takeOut looks to the others as if the member had left. If they are the owner and there is no heir,
+// the conversation is dissolved.
+func takeOut(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error) {
+	row, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	if !known {
+		return &pb.TakeOutResponse{}, nil
+	}
+	if m, here := conversation.Member(tx, row.UserId); here {
+		showOut(tx, m)
+	}
+	if req.Expelled {
+		conversation.Expel(tx, row.UserId)
+	}
+	return &pb.TakeOutResponse{}, nil
+}
+
+func showOut(tx *entity.Tx, m *pb.Member) {
+	if bequeath(tx, m) {
+		conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
+	} else {
+		disband(tx)
+	}
+	reviewInvitations(tx, m)
+}
+
+func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, error) {
+	if conversation.Of(tx).GetDissolvedAt() == 0 {
+		disband(tx)
+		reviewInvitations(tx, &pb.Member{Role: pb.Role_OWNER})
+	}
+	return &pb.DisbandResponse{}, nil
+}
+
+// outsideTribe reports whether this is a group of a tribe that the caller is not in. It only hides the group from them:
+// the tribe has the last word when they enter.
+func outsideTribe(v entity.Viewer) bool {
+	info := conversation.Of(v)
+	if info.Under == 0 {
+		return false
+	}
+	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: info.Under, UserId: v.Caller().User})
+	return above.GetRole() == pb.Role_ROLE_UNSPECIFIED
+}
+
+// opener returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.
+func opener(tx *entity.Tx, w way) uint32 {
+	switch w.how {
+	case pb.Admission_INVITATION:
+		return inviters(tx)[0]
+	case pb.Admission_LINK:
+		row, _ := links.Get(tx, pb.InviteLinkKey{Id: w.link})
+		return row.GetBy()
+	case pb.Admission_OPEN:
+		return 0
+	}
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	return me.GetNumber()
+}
