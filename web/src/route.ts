@@ -4,16 +4,16 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
+  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; link?: string }
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
-  const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
+  const [at, a, b, c] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
-  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
+  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files', link: b === 'join' ? c : undefined };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 't') return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };

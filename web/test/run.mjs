@@ -8,6 +8,7 @@ import './tribes.test.mjs';
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
+import './roles.test.mjs';
 import './history.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';

@@ -84,7 +84,10 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
     await p.page.getByText('You have asked to join').waitFor();
   }
   await visits(ann, 'Members');
-  for (const p of [bob, cat]) await ann.call('Groups.Decide', { conversation_id, request_id: p.id, user_id: p.id, approve: true });
+  await button(ann, /^Requests/).click();
+  await ann.page.getByText('Like a fish').waitFor();
+  for (const p of [bob, cat]) await button(ann, `Let in ${p.name}`).click();
+  await button(ann, 'Members').click();
   await button(cat, 'Joined').waitFor();
   await world.pictured(ann, 'tribes-members');
   await visits(ann, 'Chats');
@@ -124,7 +127,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
 
   await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
   await bob.page.getByText('A moderator has restricted you').waitFor();
-  await visits(ann, /Reports 1/);
+  await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
   const report = ann.page.getByRole('article', { name: 'Report about Bob' });
   await report.getByText('This is the third time').waitFor();
   await world.pictured(ann, 'tribes-reports');

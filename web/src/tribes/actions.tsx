@@ -77,7 +77,8 @@ function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: stri
 export function sanctions(conversation: number, user: string | undefined, rights: Rights): Item[] {
   if (!user) return [];
   const all: (Item | false)[] = [
-    rights.includes('BAN') && { icon: 'out', name: say.ban, bad: true, act: () => later(import('../groups/list.tsx'), (m) => m.askRemove(conversation, user)) },
+    rights.includes('RESTRICT') && { icon: 'quiet', name: say.restrict, act: () => later(import('../groups/member.tsx'), (m) => void m.askRestrict(conversation, user)) },
+    rights.includes('BAN') && { icon: 'out', name: say.ban, bad: true, act: () => later(import('../groups/member.tsx'), (m) => void m.askBan(conversation, user)) },
   ];
   return all.filter((item) => item !== false);
 }

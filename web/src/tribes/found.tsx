@@ -85,7 +85,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
           <ul class="rows">
             {visibilities.map((v) => <Radio key={v} group="visibility" name={say.visibilities[v]} hint={say.visibilitySays[v]} on={now.visibility === v} choose={() => set({ visibility: v, join_rule: joinRules[v][0] })} />)}
             <Choice<JoinRule> name={say.howToJoin} now={now.join_rule} among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])} set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })} />
-            {now.join_rule === 'BY_REQUEST' && <li class="asks">{field('question', say.questionField)}</li>}
+            {now.join_rule === 'BY_REQUEST' && <li class="question">{field('question', say.questionField)}</li>}
             <Switch name={say.home} hint={say.homeSays} on={Boolean(now.home)} set={(on) => void locate(on)} />
           </ul>
         </>}
