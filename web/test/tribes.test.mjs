@@ -49,7 +49,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   await button(ann, 'Found a tribe').last().click();
   await gives(ann, button(ann, 'Add a cover'), photos[3]);
   await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
-  await sheet(ann).getByLabel('What it is about').fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
+  await sheet(ann).getByRole('textbox', { name: 'What it is about' }).fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
   await sheet(ann).getByLabel('Tags').fill('Kayak, sea, sundays');
   await sheet(ann).getByRole('textbox', { name: 'Rules' }).fill('1. Always wear a life jacket\n2. Be kind: everybody capsizes once\n3. Nobody paddles home alone');
   await sheet(ann).getByRole('radio', { name: /^Public/ }).check();
@@ -103,6 +103,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   await bob.sees('High water at nine');
 
   for (const p of [ann, bob]) await goes(p, link);
+  await post(ann, 'Nineteen').getByRole('button', { name: 'Like, 0' }).waitFor();
   await post(cat, 'Nineteen').getByRole('button', { name: 'Like, 0' }).click();
   await post(ann, 'Nineteen').getByRole('button', { name: 'Like, 1' }).waitFor();
   for (const p of [ann, bob, cat]) await opens(p, 'Nineteen');

@@ -68,8 +68,9 @@ function Form({ old }: { old?: GetTribeResponse }) {
     try { set({ home: on ? await (await import('./home.ts')).here() : '' }); } catch { set({}); wrong.value = say.noFix; }
   };
   const field = (key: keyof typeof longest, name: string, rows?: number) => {
-    const input = { placeholder: name, 'aria-label': name, dir: 'auto' as const, maxLength: longest[key], value: now[key], onInput: (e: Event) => set({ [key]: (e.currentTarget as HTMLInputElement).value }) };
-    return rows ? <label class="field tall"><textarea rows={rows} {...input} /></label> : <label class="field"><input autofocus={key === 'name'} {...input} /></label>;
+    const input = { dir: 'auto' as const, maxLength: longest[key], value: now[key], onInput: (e: Event) => set({ [key]: (e.currentTarget as HTMLInputElement).value }) };
+    const box = rows ? <span class="field tall"><textarea rows={rows} {...input} /></span> : <span class="field"><input autofocus={key === 'name'} {...input} /></span>;
+    return <label class="labelled"><span class="small soft">{name}</span>{box}</label>;
   };
   const covered = cover.value ?? (cover.value === undefined && old?.cover);
   return (
@@ -85,7 +86,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
           <ul class="rows">
             {visibilities.map((v) => <Radio key={v} group="visibility" name={say.visibilities[v]} hint={say.visibilitySays[v]} on={now.visibility === v} choose={() => set({ visibility: v, join_rule: joinRules[v][0] })} />)}
             <Choice<JoinRule> name={say.howToJoin} now={now.join_rule} among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])} set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })} />
-            {now.join_rule === 'BY_REQUEST' && <li class="question">{field('question', say.questionField)}</li>}
+            {now.join_rule === 'BY_REQUEST' && <li>{field('question', say.questionField)}</li>}
             <Switch name={say.home} hint={say.homeSays} on={Boolean(now.home)} set={(on) => void locate(on)} />
           </ul>
         </>}

@@ -3,7 +3,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { call } from '../api/link.ts';
+import { call, type Refused } from '../api/link.ts';
 import type { PostItem } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -11,7 +11,7 @@ import { Rows, Switch } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
 import { toTribe } from '../route.ts';
-import { post } from '../store/outbox.ts';
+import { post, refusal } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { brief, t } from '../text/all.ts';
 import { useAsked } from './asked.ts';
@@ -94,7 +94,7 @@ function Seen() {
   const [known, again] = useAsked(() => call('Browsing.List', {}), () => false);
   const { records = [], paused } = known.value ?? {};
   const [some, more] = useSome(records);
-  const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) => void post('Browsing.Delete', what).then(again, again);
+  const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) => void call('Browsing.Delete', what).then(again, (no: Refused) => { refusal.value = no.passing ? t.offline : no.message; });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };
     void post('Browsing.Pause', { paused: !on }).then(again, again);
