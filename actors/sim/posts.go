@@ -29,9 +29,10 @@ type forum struct {
 	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
 	cases      []uint64               // ids of all that were reported
 
-	roles  []*pb.CustomRole
-	rows   map[string]*pb.Member // by user id
-	barred map[uint64]bool       // by user number
+	roles    []*pb.CustomRole
+	withheld bool                  // members lack some everyday rights
+	rows     map[string]*pb.Member // by user id
+	barred   map[uint64]bool       // by user number
 
 	under *talk             // the tribe of a group, or the tribe or page of a thread
 	post  uint64            // 0: it is no thread
@@ -75,7 +76,7 @@ func (o *oracle) notice(ref entity.Ref, w entity.Write) {
 	case "Conversation":
 		info := &pb.Conversation{}
 		_ = info.UnmarshalVT(w.Val) // See above.
-		o.talk(ref).forum.roles = info.Roles
+		o.talk(ref).forum.roles, o.talk(ref).forum.withheld = info.Roles, len(info.Permissions.GetWithheld()) > 0
 	case "CaseCopy":
 		f := &o.talk(ref).forum
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
@@ -337,4 +338,10 @@ func (t *talk) wrongItems(user string, items []*pb.CommentItem) string {
 		}
 	}
 	return ""
+}
+
+// qualifies reports whether more than their rank may decide what a member can do: custom roles, restrictions, or a tribe.
+func (t *talk) qualifies(user string) bool {
+	m := t.forum.rows[user]
+	return len(m.GetRoles())+len(m.GetLapsedRoles()) > 0 || m.GetRestriction() != nil || t.forum.withheld || t.forum.frozen || t.forum.under != nil
 }

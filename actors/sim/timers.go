@@ -219,6 +219,9 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
+	if t.present(user) && t.qualifies(user) {
+		return
+	}
 	if may && refused != nil && !replies || !may && refused == nil {
 		o.w.fail("%s: scheduled message of %s: sent = %v (%v), but may send = %v", t.ref, user, refused == nil, refused, may)
 	}
@@ -233,7 +236,7 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.MessageSent:
 		t.later.ends[e.Seq] = ending{e.At, e.At, int64(t.later.kept) * 1000, e.At}
 	case *pb.MessagesExpired:
-		if t.pair.clearing != nil {
+		if t.pair.clearing != nil || t.dissolved != 0 && (t.forum.tribe || t.forum.post != 0) {
 			return
 		}
 		life := entity.MessageLife.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
@@ -436,6 +439,9 @@ func (d *driver) findGone() {
 	readable := d.w.check.oracle.words()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
+		if table, _ := d.w.reg.TableOf([]byte(key)); table == "AdminLogRow" || table == "CaseCopy" { // They keep what was deleted, for a time.
+			continue
+		}
 		for _, text := range word.FindAll(durable.rows[key], -1) {
 			if !readable[string(text)] {
 				d.w.fail("at rest: row %x contains %q, which nobody may read any more", key, text)

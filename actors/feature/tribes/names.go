@@ -54,11 +54,9 @@ func freeName(tx *entity.Tx, t *pb.Tribe) {
 // skeleton returns the same for names that people could take for each other: by Unicode's table of confusable characters
 // (UTS 39), and without case, spaces, punctuation, accents and what cannot be seen.
 //
-// Letters are compared as capitals: Cyrillic "В" looks like "B", but "в" not like "b". The first turn finds small
-// letters that look alike only as they are, such as Greek "ν" and "v".
+// Letters are compared as capitals, because the table depends on the case: Cyrillic "В" looks like "B", but "в" not like "b".
 func skeleton(name string) string {
-	name = confusables.Skeleton(norm.NFKC.String(name))
-	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(name)))
+	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(norm.NFKC.String(name)))))
 	name = strings.Map(func(r rune) rune {
 		const blankBraille, lastAccent = '\u2800', '\u036f' // Later marks are the vowels of other scripts.
 		if r == blankBraille || unicode.IsMark(r) && r <= lastAccent ||
@@ -68,6 +66,25 @@ func skeleton(name string) string {
 		return r
 	}, name)
 	return strings.NewReplacer("I", "L", "M", "RN").Replace(name) // The table has these for one case only.
+}
+
+// latinize finds the small letters of other scripts that hide in a mostly Latin name, such as Greek "ν" for "v".
+// Their capitals would not look alike.
+func latinize(name string) string {
+	lead := 0
+	for _, r := range name {
+		if unicode.Is(unicode.Latin, r) {
+			lead++
+		} else if unicode.IsLetter(r) {
+			lead--
+		}
+	}
+	return strings.Map(func(r rune) rune {
+		if like := confusables.Skeleton(string(r)); lead >= 0 && unicode.IsLower(r) && len(like) == 1 {
+			return rune(like[0])
+		}
+		return r
+	}, name)
 }
 
 func holder(v *entity.View, _ *pb.TribeNameHolderRequest) (*pb.TribeNameHolderResponse, error) {
