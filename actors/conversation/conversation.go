@@ -99,7 +99,7 @@ func person(v entity.Viewer, c entity.Caller) *pb.Member {
 // tenant returns what stands for a server key that acts as the tenant: an owner without a number and
 // without a row. Only methods with the option as_tenant meet it.
 func tenant(v entity.Viewer) *pb.Member {
-	if info := Of(v); info == nil || info.DissolvedAt != 0 {
+	if info := Of(v); info == nil || info.DissolvedAt != 0 || info.Type == pb.Conversation_ROOM {
 		return nil
 	}
 	return &pb.Member{Role: pb.Role_OWNER, Readable: []*pb.Interval{{From: 1}}}

@@ -67,6 +67,9 @@ func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
 
 func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 	m := person(v, viewer)
+	if m == nil && Of(v).GetType() == pb.Conversation_ROOM {
+		return reachInRoom(v, viewer)
+	}
 	if m == nil {
 		return entity.Reach{}
 	}

@@ -16,6 +16,8 @@ func Noun(info *pb.Conversation) string {
 		return "channel"
 	case pb.Conversation_TRIBE:
 		return "tribe"
+	case pb.Conversation_ROOM:
+		return "room"
 	}
 	return "group"
 }

@@ -81,6 +81,8 @@ type Position struct {
 	Came  uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
 	Err   *Error // NotFound: there is no such log, or the viewer may not know of it
 	Fault error  // the cause of an internal Err, for the server's log
+
+	Seating *Seating // only of a room
 }
 
 // A Page is a part of a log as one viewer may see it, in order, with a Hole for each part

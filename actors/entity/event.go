@@ -309,6 +309,11 @@ func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 	return h, rest, nil
 }
 
+// Signal makes a signal that comes from the gateway, and from no Step.
+func (r *Registry) Signal(ref Ref, at time.Time, body Message) *Event {
+	return &Event{Ref: ref, At: at.UnixMilli(), Type: r.events.of(body), Body: body}
+}
+
 // hole makes the event that stands for a range which a viewer may not see.
 func (r *Registry) hole(ref Ref, from, through uint64) *Event {
 	body := &pb.Hole{From: from, Through: through}

@@ -90,7 +90,7 @@ func Before[Req proto.Message](h func(*Tx, Req) error) Part {
 	return Part{in: in, before: func(tx *Tx, m proto.Message) error { return h(tx, m.(Req)) }}
 }
 
-// After makes h run when an event is emitted, in the same transaction, which it can refuse.
+// After makes h run when an event or a signal is emitted, in the same transaction, which it can refuse.
 func After[Event proto.Message](h func(*Tx, Event) error) Part {
 	var in Event
 	return Part{in: in, after: func(tx *Tx, m proto.Message) error { return h(tx, m.(Event)) }}

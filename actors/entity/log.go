@@ -30,6 +30,8 @@ type Reach struct {
 	Since     uint64 // the last seq when the viewer last joined
 	// Silent means that the viewer's channel has only signals: for their sessions the log is empty. They read it with queries.
 	Silent bool
+	// Seating is set if the channel is that of a room.
+	Seating *Seating
 }
 
 // Everything is the reach of a viewer who may read the whole log.
@@ -515,7 +517,7 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 	}
 	p.Head, p.Since, p.Stamp, p.Named = reach.Last(v.Head().Seq), reach.Since, v.lastStamp(), v.named()
 	if reach.Silent {
-		p.Head = 0
+		p.Head, p.Seating = 0, reach.Seating
 	}
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0

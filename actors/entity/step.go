@@ -31,6 +31,9 @@ type Turn struct {
 	// must be a function of its rows. nil: nobody is.
 	Online func(Ref) bool
 
+	// Guests knows who is in a room. It is only for queries, too. nil: nobody is.
+	Guests Guests
+
 	// Written returns a commit after which nothing of an entity was written, so that queries
 	// can skip it. nil: unknown.
 	Written func(Ref) uint64
@@ -49,6 +52,7 @@ type Outcome struct {
 	Version uint64 // of the entity's Memory, for Memory.Durable
 	Events  []*Event
 	Signals []*Event
+	Quotas  []Quota // on which the signals depend
 	Tells   []*Tell
 	Wake    int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
 	Swept   []Swept
@@ -120,7 +124,7 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 	m.scheduleSweep(tx, keeping.until)
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.remember(m, tx, extra, keeping, req, reply, turn)
-	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Wake: tx.wake}
+	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, Wake: tx.wake}
 	out.Writes = m.keep(tx, extra)
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra

@@ -28,6 +28,7 @@ type Tx struct {
 	events   []*Event
 	logged   []loggedRow // event rows to write, in order
 	signals  []*Event
+	quotas   []Quota
 	tells    []*Tell
 	index    []Write     // to the index of timers, and to dead letters
 	unsigned bool        // the current event has no author
@@ -151,21 +152,26 @@ func (tx *Tx) Emit(body Message) uint64 {
 	if len(tx.logged) > StepWrites.Of(tx.policy) {
 		panic(tooMuch{"events"})
 	}
+	tx.runAfter(body)
+	return seq
+}
+
+func (tx *Tx) runAfter(body Message) {
 	for _, after := range tx.reg.after[body.ProtoReflect().Descriptor().FullName()] {
 		if err := Public(after(tx, body)); err != nil && tx.err == nil {
 			tx.err = err
 		}
 	}
-	return seq
 }
 
 // Signal sends a push to the current audience, after commit. It is not stored, and may be
-// lost.
+// lost. It runs the After hooks at once.
 func (tx *Tx) Signal(body Message) {
 	t := tx.reg.events.of(body)
 	if t.Class != pb.Class_SIGNAL {
 		panic("entity: " + t.Name + " is an event, not a signal")
 	}
+	tx.runAfter(body)
 	tx.signals = append(tx.signals, tx.newEvent(t, body))
 }
 

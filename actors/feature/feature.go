@@ -32,6 +32,7 @@ import (
 	"kith/actors/feature/profiles"
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
+	"kith/actors/feature/rooms"
 	"kith/actors/feature/signin"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
@@ -70,6 +71,7 @@ var All = []entity.Feature{
 	people.Feature,
 	friends.Feature,
 	typing.Feature,
+	rooms.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,

@@ -153,7 +153,7 @@ func (r *round) answer(questions []*entity.Question) {
 	defer c.giveBack(view)
 	r.read.Reader = view
 	out := c.Registry.Answer(&r.read, questions, entity.Turn{
-		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
 	})
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)

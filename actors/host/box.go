@@ -15,6 +15,8 @@ type Box struct {
 	read meter             // the durable view, while a Step needs it
 	held map[sender][]*Job // jobs that wait for an earlier job of the same sender, which waits for answers; only used by the running job
 
+	debts debts // only used by the running job
+
 	// Handle belongs to the scheduler: a PID or a queue.
 	Handle any
 
@@ -145,6 +147,9 @@ func (b *Box) run(j *Job) bool {
 	if out.Asks != nil {
 		b.putAside(j, out.Asks)
 		return false
+	}
+	if out.Quotas != nil {
+		b.spend(&out)
 	}
 	it := item{box: b, job: j, out: out, at: turn.Now.UnixMilli(), rowsRead: b.read.rows, bytesRead: b.read.bytes}
 	if j.aside != nil {

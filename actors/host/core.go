@@ -89,6 +89,8 @@ type Config struct {
 
 	// Online reports whether a user is connected to this node; nil: nobody is.
 	Online func(entity.Ref) bool
+	// Guests knows who is in the rooms of this node; nil: nobody is.
+	Guests entity.Guests
 
 	// Tenants are the policies of the configured tenants, by name.
 	Tenants map[string]*entity.Policy

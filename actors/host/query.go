@@ -15,7 +15,7 @@ func (c *Core) query(call *entity.Call, policy *entity.Policy, done func(entity.
 		defer c.giveBack(view)
 		read := meter{Reader: view}
 		out := c.Registry.Query(&read, call, entity.Turn{
-			Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Online: c.Online, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+			Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
 		})
 		c.note(call.Method.Name, &out)
 		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.rows, Bytes: read.bytes})

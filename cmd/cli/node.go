@@ -140,7 +140,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	n.purger = newPurger(config, n.db, log)
 	n.erased = &erasureList{webhooks: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
-		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Log: log, Tenants: tenants,
+		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,
 		Followers:  n.followers(),
 		ClockRight: clockRight, ClockSpeed: config.ClockSpeed, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
 		Brief: registry.Brief, Restored: n.restoredAt(),

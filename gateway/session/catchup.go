@@ -130,6 +130,9 @@ func (s *Session) positioned(all []entity.Position) {
 func (s *Session) settle(c *channel, p entity.Position) {
 	s.hub.epochs.put(p.Ref, p.Epoch)
 	c.locate(p.Head)
+	if p.Seating != nil && c.watched {
+		s.hub.rooms.enter(p.Ref, s, p.Seating) // They have their seat.
+	}
 	if c.doubted {
 		if c.stage == fresh && c.head == 0 && (!p.Named || p.Ended) {
 			s.forget(c) // The conversation is large, so clients subscribe to it themselves, or the user has left again.

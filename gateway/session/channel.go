@@ -152,7 +152,7 @@ func (s *Session) remove(c *channel, code uint32) {
 // forget ends a channel without telling the client. The caller holds mu. c is invalid
 // afterwards.
 func (s *Session) forget(c *channel) {
-	s.hub.holders.release(s.ref(c), s)
+	s.release(c)
 	i, _ := s.search(c.id)
 	s.channels = slices.Delete(s.channels, i, i+1)
 	if len(s.channels) == 0 {
@@ -163,12 +163,20 @@ func (s *Session) forget(c *channel) {
 // forgetAll ends every channel without telling the client. The caller holds mu.
 func (s *Session) forgetAll() {
 	for i := range s.channels {
-		s.hub.holders.release(s.ref(&s.channels[i]), s)
+		s.release(&s.channels[i])
 	}
 	for _, q := range s.quiet {
 		s.hub.holders.release(q.id().of(s.caller.Tenant), s)
 	}
 	s.channels, s.quiet = nil, nil
+}
+
+// release takes the session out of the hub's indexes of a channel. The caller holds mu.
+func (s *Session) release(c *channel) {
+	s.hub.holders.release(s.ref(c), s)
+	if c.watched {
+		s.hub.rooms.leave(s.ref(c), s)
+	}
 }
 
 // pushUnsubscribe tells the client that a channel has ended. The caller holds mu.
@@ -215,11 +223,14 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 		return false
 	}
 	defer s.heedSignal(e, named)
+	if changed, ok := e.Body.(*pb.RoomStandingChanged); ok && !s.heedStanding(e.Ref, changed) {
+		return false
+	}
 	if c := s.find(e.Ref); !named && s.quietAt(e.Ref) < 0 && (c == nil || c.stage != known || c.ending || c.doubted) {
 		return false
 	}
 	frame := f.For(s.dialect)
-	if !s.out.takesSignal(len(frame)) {
+	if !s.out.takesSaid(e, len(frame)) {
 		s.hub.metrics.signalsDropped.Inc()
 		return false
 	}
@@ -310,7 +321,7 @@ func (s *Session) heedOwn(e *entity.Event) {
 	case *pb.DialogLeft:
 		s.heedLeft(entity.Conversation(s.caller.Tenant, body.ConversationId))
 		s.doubtWatched()
-	case *pb.PersonBlocked, *pb.FriendChanged:
+	case *pb.PersonBlocked, *pb.PersonUnblocked, *pb.FriendChanged, *pb.AgeChanged:
 		s.doubtWatched()
 	}
 }

@@ -383,7 +383,7 @@ func (s *Session) place(p entity.Position, request *protocol.SubscribeRequest) *
 		s.hub.ahead()
 	}
 	switch {
-	case p.Err != nil:
+	case p.Err != nil, p.Seating != nil && !c.watched: // Only a subscribe command enters a room.
 		s.displace(c)
 		return nil
 	case ended && pos == head: // The user has left, and the client has everything.

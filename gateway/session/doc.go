@@ -37,6 +37,8 @@
 // if it is for watchers, to those that have the channel. Its data contains the channel that
 // it comes from.
 //
+// Whoever has subscribed to the channel of a room is in it (rooms.go).
+//
 // The channel of a person is no log. Its publications are the person's cards (people.go).
 //
 // The queue has a budget. If it is half full, new signals are dropped. If it is full only

@@ -21,6 +21,7 @@ type Hub struct {
 
 	users    [userShards]userShard
 	holders  holders
+	rooms    rooms
 	presence presence
 	people   people
 	epochs   epochs
@@ -117,7 +118,7 @@ func (h *Hub) Published(e *entity.Event) {
 		}
 	}
 	if e.Audience.Watchers {
-		for _, s := range h.watching(e.Ref) {
+		for _, s := range h.hearing(e) {
 			if _, heard := slices.BinarySearch(e.Audience.Users, s.caller.Number); !heard {
 				p.tell(s, false)
 			}

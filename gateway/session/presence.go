@@ -121,6 +121,7 @@ func (p *presence) wait(t *turn, at time.Time) {
 // Tick does the periodic work that belongs to no session. It is cheap if nothing is due.
 // The owner of the connections calls it, even if there are no connections.
 func (h *Hub) Tick(now time.Time) {
+	h.tickRooms(now)
 	if h.people.round(now) {
 		h.tickPeople()
 	}

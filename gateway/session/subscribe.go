@@ -111,6 +111,11 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 		s.failUnsubscribed(id)
 		return
 	}
+	if p.Seating != nil && !s.hub.rooms.enter(p.Ref, s, p.Seating) {
+		s.forget(c)
+		s.fail(id, codeLimit, false, "this room is full; try again later")
+		return
+	}
 	result := s.place(p, req)
 	switch {
 	case result != nil:

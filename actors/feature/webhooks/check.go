@@ -24,6 +24,14 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content})
 }
 
+// checkSaid checks what is said in a room. The question is not stored, and not repeated.
+func checkSaid(tx *entity.Tx, said *pb.RoomSaid) error {
+	if !Checked.Of(tx) {
+		return nil
+	}
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: said.Content})
+}
+
 func checkScheduled(tx *entity.Tx, req *pb.ScheduleRequest) error {
 	return checkAhead(tx, req.Content)
 }

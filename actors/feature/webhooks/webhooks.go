@@ -23,6 +23,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Outside[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),
 	entity.After(checkEdited),
+	entity.After(checkSaid),
 	entity.Before(checkScheduled),
 	entity.Before(checkRescheduled),
 	entity.Before(checkExplanation),

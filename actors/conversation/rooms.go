@@ -1,0 +1,80 @@
+package conversation
+
+import (
+	"math"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A room has no members and no log. So everything that needs a member refuses there, and stores nothing.
+
+// The tables that decide who may enter a room. The feature rooms writes them.
+var (
+	Rooms     = entity.OneRow[pb.Room]()
+	Standings = entity.TableBy[pb.RoomStandingKey]()
+)
+
+// MaxSeats is the size of a room, unless its admins choose less.
+var MaxSeats = entity.NewCount("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Least: 2, Most: 100_000,
+	About: "bounds the people who are in a room at once, without its admins. 10,000: as in Easemob."})
+
+// Seats returns how many people may be in a room at once.
+func Seats(v entity.Viewer, room *pb.Room) int {
+	if room.Seats == 0 {
+		return MaxSeats.Of(v)
+	}
+	return min(int(room.Seats), MaxSeats.Of(v))
+}
+
+// NoRoom is the error for a room that does not exist.
+func NoRoom() error {
+	return entity.Errorf(entity.NotFound, "there is no such room, or it was dissolved")
+}
+
+// StandingOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
+func StandingOf(v entity.Viewer, user string) *pb.RoomStanding {
+	if s, ok := Standings.Get(v, pb.RoomStandingKey(memberKey(v, user))); ok && s.UserId == user {
+		return s
+	}
+	return nil
+}
+
+// RequireWelcome returns an error if there is no room, or somebody is banned from it.
+func RequireWelcome(v entity.Viewer, user string) (*pb.Room, *pb.RoomStanding, error) {
+	room, ok := Rooms.Get(v)
+	if !ok {
+		return nil, nil, NoRoom()
+	}
+	standing := StandingOf(v, user)
+	if standing.GetKind() == pb.RoomStanding_BANNED {
+		return nil, nil, entity.Errorf(entity.Denied, "an admin has removed you from this room")
+	}
+	return room, standing, nil
+}
+
+// RequireVisitor returns how somebody may enter a room, or an error that says why they may not. It asks them.
+func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
+	room, standing, err := RequireWelcome(v, user)
+	if err != nil {
+		return nil, err
+	}
+	said, err := entity.Ask[*pb.RoomVisitorResponse](v, &pb.RoomVisitorRequest{UserId: user, OwnerId: room.OwnerId})
+	switch {
+	case err != nil:
+		return nil, err
+	case standing.GetKind() >= pb.RoomStanding_ADMIN: // Otherwise a crowd could keep out those who can remove it.
+		return &entity.Seating{Seats: math.MaxInt, Blocked: said.Blocked}, nil
+	case said.TooYoung:
+		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
+	}
+	return &entity.Seating{Seats: Seats(v, room), Blocked: said.Blocked}, nil
+}
+
+func reachInRoom(v *entity.View, viewer entity.Caller) entity.Reach {
+	seating, err := RequireVisitor(v, viewer.User)
+	if err != nil {
+		return entity.Reach{}
+	}
+	return entity.Reach{Intervals: entity.Everything.Intervals, Silent: true, Seating: seating}
+}

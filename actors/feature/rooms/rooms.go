@@ -1,0 +1,183 @@
+// Package rooms implements conversations in which nothing that is said is stored. To be in a room is to be subscribed to its
+// channel, which only the gateway knows: see gateway/session/rooms.go.
+//
+// rooms.go creates, changes and dissolves rooms, talking.go sends messages and says who is there, standings.go has admins,
+// mutes and bans, and attributes.go the values of apps.
+package rooms
+
+import (
+	"cmp"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the rooms feature.
+var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
+	entity.Command(create),
+	entity.Query(get),
+	entity.Command(change),
+	entity.Command(dissolve),
+	entity.Query(own),
+	entity.Command(note),
+
+	entity.Command(say),
+	entity.Query(people),
+	entity.Query(visitor),
+	entity.Query(shows),
+
+	entity.Command(setStanding),
+	entity.Query(standings),
+	entity.Before(forgotten),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Command(setAttribute),
+	entity.Query(listAttributes),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}},
+}}
+
+var ownRooms = entity.TableBy[pb.OwnRoomKey]()
+
+// ownAtOnce is the number of rooms in a page of Own: more than most people run.
+const ownAtOnce = 20
+
+// create needs no permission: anybody may create a room.
+func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, error) {
+	if conversation.Info.Has(tx) {
+		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a room")
+	}
+	info := &pb.Conversation{
+		Type: pb.Conversation_ROOM, CreatedAt: tx.Now().UnixMilli(), Name: req.Name, Announcement: req.Announcement,
+		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_OWNER},
+		Roles:       []*pb.CustomRole{{Id: allowList, Allows: []pb.Right_Kind{pb.Right_SEND}}},
+		Large:       true, // Signals go to subscribers.
+	}
+	room := &pb.Room{OwnerId: tx.Caller().User, Seats: req.Seats}
+	if err := validate(tx, info, req.Seats); err != nil {
+		return nil, err
+	}
+	conversation.Info.Put(tx, info)
+	conversation.Rooms.Put(tx, room)
+	put(tx, room.OwnerId, pb.RoomStanding_OWNER, 0)
+	return &pb.CreateRoomResponse{ConversationId: tx.Self().ID}, nil
+}
+
+func validate(tx *entity.Tx, info *pb.Conversation, seats uint32) error {
+	if most := conversation.MaxSeats.Of(tx); seats == 1 || int(seats) > most {
+		return entity.Errorf(entity.Invalid, "a room has from 2 to %d seats", most)
+	}
+	return conversation.Validate(tx.Policy(), info)
+}
+
+func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
+	if err := requireVisitor(v); err != nil {
+		return nil, err
+	}
+	_, count := v.Guests(0, 0)
+	mine := standingOf(v, v.Caller().User)
+	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil()}, nil
+}
+
+// requireVisitor returns an error if the caller may not enter, however many are there.
+func requireVisitor(v entity.Viewer) error {
+	me, err := requireGuest(v)
+	if err == nil && me.Role < pb.Role_ADMIN {
+		_, err = conversation.RequireVisitor(v, me.UserId)
+	}
+	return err
+}
+
+func infoOf(v entity.Viewer) *pb.RoomInfo {
+	info := conversation.Of(v)
+	room, _ := conversation.Rooms.Get(v)
+	return &pb.RoomInfo{
+		ConversationId: v.Self().ID, Name: info.Name, Announcement: info.Announcement,
+		Seats: uint32(conversation.Seats(v, room)), MutedAll: info.Permissions.Send > pb.Role_MEMBER,
+	}
+}
+
+func change(tx *entity.Tx, req *pb.ChangeRoomRequest) (*pb.ChangeRoomResponse, error) {
+	if _, err := require(tx, pb.Right_CHANGE_SETTINGS); err != nil {
+		return nil, err
+	}
+	old, info, room := infoOf(tx), conversation.Info.Edit(tx), conversation.Rooms.Edit(tx)
+	info.Name, info.Announcement = *cmp.Or(req.Name, &info.Name), *cmp.Or(req.Announcement, &info.Announcement)
+	room.Seats = *cmp.Or(req.Seats, &room.Seats)
+	info.Permissions.Send = pb.Role_MEMBER
+	if *cmp.Or(req.MutedAll, &old.MutedAll) {
+		info.Permissions.Send = pb.Role_ADMIN
+	}
+	if err := validate(tx, info, req.GetSeats()); err != nil {
+		return nil, err
+	}
+	conversation.Info.Put(tx, info)
+	conversation.Rooms.Put(tx, room)
+	if now := infoOf(tx); !proto.Equal(old, now) {
+		tx.Signal(&pb.RoomChanged{Room: now})
+	}
+	return &pb.ChangeRoomResponse{}, nil
+}
+
+func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomResponse, error) {
+	me, err := requireGuest(tx)
+	if err != nil {
+		return nil, err
+	}
+	if err := conversation.RequireOwner(me, "dissolve the room"); err != nil {
+		return nil, err
+	}
+	staff, _ := census(tx)
+	for _, s := range staff {
+		tell(tx, s.UserId, pb.Role_ROLE_UNSPECIFIED)
+	}
+	disband(tx)
+	return &pb.DissolveRoomResponse{}, nil
+}
+
+// disband leaves only the type, so that the id is not used again.
+func disband(tx *entity.Tx) {
+	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_ROOM, Large: true})
+	conversation.Rooms.Delete(tx)
+	conversation.Standings.DeleteAll(tx, nil)
+	attributes.DeleteAll(tx, nil)
+	tx.Signal(&pb.AccessChanged{})
+}
+
+func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) {
+	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, ownAtOnce), ownAtOnce))
+	if err != nil {
+		return nil, err
+	}
+	resp, looked, weight := &pb.OwnRoomsResponse{}, 0, 0
+	for key := range ownRooms.ScanAfter(v, nil, pb.OwnRoomKey{Conversation: after}) {
+		if looked++; looked > limit || weight > entity.MaxPageBytes {
+			resp.Cursor = entity.Cursor(after)
+			break
+		}
+		after = key.Conversation
+		// The room decides, for the tell that they no longer run it may be on its way.
+		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStanding() >= pb.RoomStanding_ADMIN {
+			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.Weight(said)
+		}
+	}
+	return resp, nil
+}
+
+// note runs on somebody who has a standing, or had one.
+func note(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) {
+	if err := user.Claim(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	if key := (pb.OwnRoomKey{Conversation: req.ConversationId}); req.Role != pb.Role_ROLE_UNSPECIFIED {
+		ownRooms.Put(tx, key, &pb.OwnRoom{Role: req.Role})
+	} else if ownRooms.Has(tx, key) {
+		ownRooms.Delete(tx, key)
+	}
+	return &pb.NoteRoomResponse{}, nil
+}

@@ -1,0 +1,245 @@
+package rooms
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxAdmins is the number of admins besides the owner, as in Easemob.
+	maxAdmins = 99
+	// maxStandings bounds the other standings. A Step counts them, and step_reads is at least 2,000.
+	maxStandings = 1500
+	// maxMute is the longest mute that ends by itself.
+	maxMute = 366 * 24 * time.Hour
+	// allowList is the id of the custom role that lets people speak while all are muted.
+	allowList = 1
+)
+
+// requireGuest returns what the caller would be as a member, so that their rights are decided like everybody's. It
+// refuses those who are banned.
+func requireGuest(v entity.Viewer) (*pb.Member, error) {
+	_, standing, err := conversation.RequireWelcome(v, v.Caller().User)
+	if err != nil {
+		return nil, err
+	}
+	me := &pb.Member{UserId: v.Caller().User, Role: rankOf(standing.GetKind())}
+	switch {
+	case v.Caller().IsTenant():
+		me.Role = pb.Role_OWNER
+	case standing.GetKind() == pb.RoomStanding_MUTED:
+		me.Restriction = &pb.Restriction{Denies: []pb.Right_Kind{pb.Right_SEND}, Until: standing.Until}
+	case standing.GetKind() == pb.RoomStanding_ALLOWED:
+		me.Roles = []uint32{allowList}
+	}
+	return me, nil
+}
+
+// require is requireGuest for somebody who needs a right.
+func require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
+	me, err := requireGuest(v)
+	if err != nil {
+		return nil, err
+	}
+	return me, conversation.RequireRight(v, me, right)
+}
+
+func rankOf(kind pb.RoomStanding_Kind) pb.Role {
+	switch kind {
+	case pb.RoomStanding_OWNER:
+		return pb.Role_OWNER
+	case pb.RoomStanding_ADMIN:
+		return pb.Role_ADMIN
+	}
+	return pb.Role_MEMBER
+}
+
+// runs returns the rank of an admin or the owner, and none for others.
+func runs(rank pb.Role) pb.Role {
+	if rank < pb.Role_ADMIN {
+		return pb.Role_ROLE_UNSPECIFIED
+	}
+	return rank
+}
+
+// standingOf returns the standing that somebody has now, or nil.
+func standingOf(v entity.Viewer, user string) *pb.RoomStanding {
+	if s := conversation.StandingOf(v, user); s != nil && !over(v, s) {
+		return s
+	}
+	return nil
+}
+
+// over reports whether a mute has ended. Its row is swept within an hour.
+func over(v entity.Viewer, s *pb.RoomStanding) bool {
+	return s.Until != 0 && s.Until <= v.Now().UnixMilli()
+}
+
+func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandingResponse, error) {
+	right := pb.Right_RESTRICT
+	if req.Kind == pb.RoomStanding_BANNED {
+		right = pb.Right_BAN
+	}
+	me, err := require(tx, right)
+	if err != nil {
+		return nil, err
+	}
+	lasts := time.Duration(req.Seconds) * time.Second
+	switch {
+	case !entity.ValidUserID(req.UserId):
+		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
+	case pb.RoomStanding_Kind_name[int32(req.Kind)] == "":
+		return nil, entity.Errorf(entity.Invalid, "there is no standing %d", req.Kind)
+	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStanding_MUTED:
+		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.Period(maxMute))
+	}
+	old := standingOf(tx, req.UserId)
+	if old.GetKind() == req.Kind && old.GetUntil() == 0 && lasts == 0 {
+		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
+	}
+	if err := maySet(tx, me, req, old.GetKind()); err != nil {
+		return nil, err
+	}
+	if err := requireSpace(tx, req, old.GetKind()); err != nil {
+		return nil, err
+	}
+	switch {
+	case req.Kind == pb.RoomStanding_OWNER:
+		put(tx, crown(tx, req.UserId), pb.RoomStanding_ADMIN, 0)
+	case lasts > 0:
+		put(tx, req.UserId, req.Kind, tx.Now().Add(lasts).UnixMilli())
+	default:
+		put(tx, req.UserId, req.Kind, 0)
+	}
+	return &pb.SetRoomStandingResponse{}, nil
+}
+
+// maySet returns an error if the caller's rank does not allow a change. Nobody is made to run a room who is not there.
+func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb.RoomStanding_Kind) error {
+	switch {
+	case old == pb.RoomStanding_OWNER:
+		return entity.Errorf(entity.Denied, "a room needs its owner: make an admin the owner first, or dissolve it")
+	case max(old, req.Kind) < pb.RoomStanding_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStanding_KIND_UNSPECIFIED:
+		return nil
+	}
+	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil || req.Kind < pb.RoomStanding_ADMIN {
+		return err
+	}
+	if req.Kind == pb.RoomStanding_OWNER && old != pb.RoomStanding_ADMIN {
+		return entity.Errorf(entity.Denied, "only an admin can become the owner")
+	}
+	if shown, err := sees(tx, req.UserId); err != nil || shown {
+		return err
+	}
+	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")
+}
+
+func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest, old pb.RoomStanding_Kind) error {
+	row, had := conversation.Standings.Get(tx, keyOf(tx, req.UserId))
+	switch {
+	case had && row.UserId != req.UserId:
+		return entity.Errorf(entity.Conflict, "%s cannot have a standing in this room, because their number belongs to somebody else", req.UserId)
+	case req.Kind == pb.RoomStanding_KIND_UNSPECIFIED, old == pb.RoomStanding_ADMIN, had && req.Kind < pb.RoomStanding_ADMIN:
+		return nil
+	}
+	switch staff, others := census(tx); {
+	case req.Kind == pb.RoomStanding_ADMIN && len(staff) > maxAdmins:
+		return entity.Errorf(entity.TooLarge, "a room can have at most %d admins", maxAdmins)
+	case req.Kind < pb.RoomStanding_ADMIN && others >= maxStandings:
+		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStandings)
+	}
+	return nil
+}
+
+// census returns the owner and the admins, and the number of other rows.
+func census(v entity.Viewer) (staff []*pb.RoomStanding, others int) {
+	for _, s := range conversation.Standings.Scan(v, nil) {
+		if s.Kind >= pb.RoomStanding_ADMIN {
+			staff = append(staff, s)
+		} else {
+			others++
+		}
+	}
+	return staff, others
+}
+
+// crown makes somebody the owner, and returns the former one.
+func crown(tx *entity.Tx, user string) (former string) {
+	room := conversation.Rooms.Edit(tx)
+	former, room.OwnerId = room.OwnerId, user
+	conversation.Rooms.Put(tx, room)
+	put(tx, user, pb.RoomStanding_OWNER, 0)
+	return former
+}
+
+// put writes a standing, and tells the person. Their sessions check at once whether they may stay.
+func put(tx *entity.Tx, user string, kind pb.RoomStanding_Kind, until int64) {
+	key := keyOf(tx, user)
+	if kind == pb.RoomStanding_KIND_UNSPECIFIED {
+		conversation.Standings.Delete(tx, key)
+	} else {
+		conversation.Standings.Put(tx, key, &pb.RoomStanding{UserId: user, Kind: kind, Until: until, Since: tx.Now().UnixMilli()})
+	}
+	tell(tx, user, runs(rankOf(kind)))
+	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: kind, Until: until})
+}
+
+func tell(tx *entity.Tx, user string, role pb.Role) {
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteRoomRequest{UserId: user, ConversationId: tx.Self().ID, Role: role})
+}
+
+func keyOf(v entity.Viewer, user string) pb.RoomStandingKey {
+	return pb.RoomStandingKey{User: entity.UserNumber(v.Self().Tenant, user)}
+}
+
+func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsResponse, error) {
+	if _, err := require(v, pb.Right_BAN); err != nil {
+		return nil, err
+	}
+	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	rows := conversation.Standings.ScanAfter(v, nil, pb.RoomStandingKey{User: after})
+	page, cursor := entity.TakePage(rows, limit, func(k pb.RoomStandingKey) uint64 { return k.User })
+	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return over(v, s) }), Cursor: cursor}, nil
+}
+
+// forgotten gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
+// dissolved. The kernel deletes the standing.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	room, ok := conversation.Rooms.Get(tx)
+	if !ok || keyOf(tx, room.OwnerId).User != req.User {
+		return nil
+	}
+	staff, _ := census(tx)
+	admins := slices.DeleteFunc(staff, func(s *pb.RoomStanding) bool { return s.Kind == pb.RoomStanding_OWNER })
+	if len(admins) == 0 {
+		disband(tx)
+		return nil
+	}
+	conversation.Standings.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
+	crown(tx, slices.MinFunc(admins, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId)
+	return nil
+}
+
+// check verifies that a room has one owner, and nothing that could be a message or a member.
+func check(v *entity.View, report func(sentence string)) {
+	room, exists := conversation.Rooms.Get(v)
+	staff, others := census(v)
+	owners := slices.DeleteFunc(slices.Clone(staff), func(s *pb.RoomStanding) bool { return s.Kind != pb.RoomStanding_OWNER })
+	switch info := conversation.Of(v); {
+	case exists && (len(owners) != 1 || owners[0].UserId != room.OwnerId):
+		report(fmt.Sprintf("%d people have the standing of the owner, or the room names another one", len(owners)))
+	case !exists && len(staff)+others > 0:
+		report("it has standings, and is no room")
+	case info.GetType() == pb.Conversation_ROOM && (v.Head().Seq != 0 || info.NextNumber != 0):
+		report("it is a room, and has a log or members")
+	}
+}
