@@ -256,7 +256,7 @@ func (c *checker) answers(questions []*entity.Question) {
 
 // asker returns the turn of a query.
 func (c *checker) asker(to entity.Ref) entity.Turn {
-	return entity.Turn{Now: c.w.core.Now(), Machine: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation()}
+	return entity.Turn{Now: c.w.core.Now(), Machine: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Guests: roomers}
 }
 
 // answered compares the reply to a query with the durable model.

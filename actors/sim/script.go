@@ -56,6 +56,7 @@ import (
 //	sweep ann                 what happens to a user when the server starts with that policy
 //	tenant 2                  the tenant of the callers below
 //	replay bob $team after=3  what bob's device receives after it has missed events
+//	inside ann bob            who is in every room from now on
 //	outside Webhooks.Check    the reply of a server outside from now on; it is below the line
 //
 // Each call runs on an entity with cached rows and on one without. Their outcomes must be
@@ -116,6 +117,8 @@ type Server struct {
 	Heard func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
 	Online func(entity.Ref) bool
+	// Guests has those who are in rooms.
+	Guests Guests
 	// Queried, if it is set, is what queries read instead of Rows. Meanwhile a tell that is refused as
 	// overloaded waits, with all later ones, and is repeated after the next call.
 	Queried entity.Reader
@@ -175,6 +178,11 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		out, failed := s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.turn()) })
 		s.tells = append(s.tells, out.Tells...)
 		err = errors.Join(failed, s.deliver(), s.fire())
+	case d.Cmd == "inside":
+		s.Guests = Guests{}
+		for _, arg := range d.CmdArgs {
+			s.Guests[entity.Ref{}] = append(s.Guests[entity.Ref{}], arg.Key)
+		}
 	case d.Cmd == "replay":
 		err = s.replay(d)
 	case d.Cmd == "outside":
@@ -451,7 +459,7 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 }
 
 func (s *Server) turn() entity.Turn {
-	return entity.Turn{Now: s.now, Machine: s.now.Add(s.Ahead), Restored: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online}
+	return entity.Turn{Now: s.now, Machine: s.now.Add(s.Ahead), Restored: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Guests: s.Guests}
 }
 
 // Call runs a call, makes it durable and delivers its tells.

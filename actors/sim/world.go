@@ -123,7 +123,7 @@ func (w *world) start() error {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
-		IdleAfter: time.Minute, Planted: w.bug, Adviser: w, Followers: w.hire(),
+		IdleAfter: time.Minute, Planted: w.bug, Adviser: w, Guests: roomers, Followers: w.hire(),
 	}
 	if w.check != nil {
 		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.answers

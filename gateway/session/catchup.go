@@ -124,6 +124,10 @@ func (s *Session) positioned(all []entity.Position) {
 			s.remove(c, whyOver(p))
 		}
 	}
+	if s.outdated {
+		s.outdated = false
+		s.doubtWatched()
+	}
 }
 
 // settle applies the position of a dubious channel. The caller holds mu.

@@ -46,6 +46,6 @@ func (s *Session) heedSignal(e *entity.Event, named bool) {
 // doubt makes the session read the position of a watched channel again. c may be nil. The caller holds mu.
 func (s *Session) doubt(c *channel) {
 	if c != nil && c.watched && !c.ending {
-		c.doubted, s.behind = true, true
+		c.doubted, s.behind, s.outdated = true, true, s.outdated || s.reading
 	}
 }

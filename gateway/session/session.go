@@ -37,13 +37,14 @@ type Session struct {
 	// mu guards the fields below. It is held only briefly, at most while a few hundred
 	// bytes are copied, and never during calls to other objects, except for the hub's
 	// index.
-	mu      sync.Mutex
-	state   state
-	reading bool  // a read of logs is in progress
-	behind  bool  // a channel may lag, be fresh, ending or doubted
-	page    uint8 // how many events the next read requests
-	dialect wire.Dialect
-	id      clientID
+	mu       sync.Mutex
+	state    state
+	reading  bool  // a read of logs is in progress
+	behind   bool  // a channel may lag, be fresh, ending or doubted
+	outdated bool  // a doubt came during the read, whose positions may be older than its cause
+	page     uint8 // how many events the next read requests
+	dialect  wire.Dialect
+	id       clientID
 
 	caller entity.Caller // does not change once the state is connecting
 	policy *entity.Policy

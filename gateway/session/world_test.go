@@ -47,6 +47,7 @@ type eventLog struct {
 	large  bool // its events go to watchers
 	events []*entity.Event
 	reach  map[string][]*pb.Interval
+	room   map[string]*entity.Seating
 }
 
 func newWorld(t testing.TB, configure ...func(*Config)) *world {
@@ -143,7 +144,7 @@ func (w *world) position(viewer entity.Caller, ref entity.Ref) entity.Position {
 	return entity.Position{
 		Since: reach.Intervals[len(reach.Intervals)-1].From - 1,
 		Ref:   ref, Head: reach.Last(uint64(len(l.events))), Floor: max(1, l.floor), Epoch: l.epoch,
-		Ended: !present(reach.Intervals), Named: !l.large, Stamp: w.stamp,
+		Ended: !present(reach.Intervals), Named: !l.large, Stamp: w.stamp, Seating: l.room[viewer.User],
 	}
 }
 

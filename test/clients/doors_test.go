@@ -81,6 +81,7 @@ func outcome(t *testing.T, w *world, reply object, err error) string {
 type world struct {
 	people map[string]*person
 	group  uint64
+	room   uint64
 	direct uint64            // in which the former member has sent the owner a request
 	seqs   map[string]uint64 // of messages, by text
 }
@@ -108,13 +109,14 @@ func newWorld(t *testing.T, s *server) *world {
 	former.post(t, "Groups.Leave", object{"conversation_id": w.group})
 	owner.post(t, "Groups.Change", object{"conversation_id": w.group, "join_rule": "INVITED"})
 	w.direct = former.post(t, "Directs.Open", object{"user_id": owner.id}).number(t, "conversation_id")
+	w.room = owner.post(t, "Rooms.Create", object{"name": "lobby"}).number(t, "conversation_id")
 	former.say(t, w.direct, "may I return?")
 	return w
 }
 
 // anonymous replaces the values that differ between worlds.
 func (w *world) anonymous(s string) string {
-	replace := []string{fmt.Sprint(w.group), "GROUP", fmt.Sprint(w.direct), "DIRECT"}
+	replace := []string{fmt.Sprint(w.group), "GROUP", fmt.Sprint(w.room), "ROOM", fmt.Sprint(w.direct), "DIRECT"}
 	for _, role := range slices.Sorted(maps.Keys(w.people)) {
 		replace = append(replace, w.people[role].id, role)
 	}
@@ -168,6 +170,15 @@ var trials = []trial{
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
 	{"Polls.Close", poll(nil), "ok ok denied not_found not_found"},
 	{"Typing.Type", of(nil), "ok ok ok not_found not_found"},
+	{"Rooms.SetStanding", inRoom(toward("former", object{"kind": "BANNED"})), "ok denied denied denied denied"},
+	{"Rooms.Get", inRoom(of(nil)), "ok ok ok denied ok"},
+	{"Rooms.Standings", inRoom(of(object{"cursor": "!"})), "invalid denied denied denied denied"},
+	{"Rooms.Change", inRoom(of(object{"seats": 1})), "invalid denied denied denied denied"},
+	{"Rooms.SetAttribute", inRoom(of(object{"key": "topic", "value": "tea"})), "ok denied denied denied denied"},
+	{"Rooms.Attributes", inRoom(of(nil)), "ok ok ok denied ok"},
+	{"Rooms.Say", inRoom(of(object{"content": text("hi")})), "denied denied denied denied denied"}, // Nobody is in it.
+	{"Rooms.People", inRoom(of(nil)), "denied denied denied denied denied"},
+	{"Rooms.Dissolve", inRoom(of(nil)), "ok not_found not_found not_found not_found"},
 	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // Nobody has agreed.
 	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},
 	{"Live.Now", of(nil), "ok ok ok not_found not_found"},
@@ -228,6 +239,14 @@ var trials = []trial{
 }
 
 func request(w *world, _ string) object { return object{"conversation_id": w.direct} }
+
+func inRoom(req func(*world, string) object) func(*world, string) object {
+	return func(w *world, caller string) object {
+		changed := req(w, caller)
+		changed["conversation_id"] = w.room
+		return changed
+	}
+}
 
 func of(more object) func(*world, string) object {
 	return func(w *world, _ string) object {

@@ -561,6 +561,41 @@ export interface Methods {
    * channel.
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
+  /** Create creates a room, whose owner is the caller. */
+  'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
+  /**
+   * Get returns a room to somebody who may enter it, or says why they may not. Signals may be lost, so call it after each
+   * subscription.
+   */
+  'Rooms.Get': [GetRoomRequest, GetRoomResponse];
+  /** Change changes the name, the announcement or the rules of a room. Only admins may do this. */
+  'Rooms.Change': [ChangeRoomRequest, ChangeRoomResponse];
+  /** Dissolve deletes a room, and ends all subscriptions to it. Only the owner may do this. */
+  'Rooms.Dissolve': [DissolveRoomRequest, DissolveRoomResponse];
+  /** Own lists the rooms of which the caller is the owner or an admin. */
+  'Rooms.Own': [OwnRoomsRequest, OwnRoomsResponse];
+  /**
+   * Say sends a text or a custom message to those who are in the room. The caller has to be there, unless it is a server key.
+   * There is no request id, because that would be stored: a call that is repeated is heard twice.
+   */
+  'Rooms.Say': [SayRequest, SayResponse];
+  /**
+   * People lists who is in the room to somebody who is there, in the order in which they came. Those who hide from their
+   * acquaintances that they are online are left out, as are minors for strangers. So a page may be short, or empty.
+   */
+  'Rooms.People': [RoomPeopleRequest, RoomPeopleResponse];
+  /**
+   * SetStanding mutes or bans somebody, puts them on the allow-list, makes them an admin or the owner, or takes that back.
+   * Only admins may do this, and only the owner where an admin is concerned; admins may step down. Only somebody whom People
+   * shows becomes an admin, and only an admin the owner. Who is banned is out at once.
+   */
+  'Rooms.SetStanding': [SetRoomStandingRequest, SetRoomStandingResponse];
+  /** Standings lists everybody who has a standing. Only admins may call it. */
+  'Rooms.Standings': [RoomStandingsRequest, RoomStandingsResponse];
+  /** SetAttribute stores a value for apps, such as the address of a stream. Only admins may do this. A room has at most 100. */
+  'Rooms.SetAttribute': [SetRoomAttributeRequest, SetRoomAttributeResponse];
+  /** Attributes lists the attributes in the order of their keys, to somebody who may enter. */
+  'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /** Ways returns how people can sign in here. It is empty if they cannot. */
   'SignIn.Ways': [SignInWaysRequest, SignInWaysResponse];
   /**
@@ -725,6 +760,11 @@ export type Query =
   | 'Profiles.Find'
   | 'Reactions.List'
   | 'Reactions.Actors'
+  | 'Rooms.Get'
+  | 'Rooms.Own'
+  | 'Rooms.People'
+  | 'Rooms.Standings'
+  | 'Rooms.Attributes'
   | 'SignIn.Ways'
   | 'Credentials.List'
   | 'Credentials.ShowLink'
@@ -812,6 +852,11 @@ export interface Events {
   ProfileChanged: ProfileChanged;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
+  RoomSaid: RoomSaid;
+  RoomCrowd: RoomCrowd;
+  RoomChanged: RoomChanged;
+  RoomAttributeSet: RoomAttributeSet;
+  RoomStandingChanged: RoomStandingChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   TermsAccepted: TermsAccepted;
@@ -831,6 +876,11 @@ export type Signal =
   | 'CameNear'
   | 'LiveEnded'
   | 'ReactionsNow'
+  | 'RoomSaid'
+  | 'RoomCrowd'
+  | 'RoomChanged'
+  | 'RoomAttributeSet'
+  | 'RoomStandingChanged'
   | 'ScheduledChanged'
   | 'Typed';
 
@@ -4422,6 +4472,221 @@ export interface ReactionsNow {
   /** Seq of the message. */
   seq?: number;
   counts?: ReactionCount[];
+}
+
+/** RoomInfo has what everybody in a room knows about it. */
+export interface RoomInfo {
+  conversation_id?: number;
+  name?: string;
+  announcement?: string;
+  /** How many people may be there at once. The owner and admins get in also if it is full. */
+  seats?: number;
+  /** Only the owner, admins and those on the allow-list may speak. */
+  muted_all?: boolean;
+}
+
+/** CreateRoomRequest must have a request_id: the id of the room is computed from it. */
+export interface CreateRoomRequest {
+  request_id: string;
+  name?: string;
+  announcement?: string;
+  /** 0: as many as the policy allows. */
+  seats?: number;
+}
+
+export interface CreateRoomResponse {
+  conversation_id?: number;
+}
+
+export interface GetRoomRequest {
+  conversation_id: number;
+}
+
+export interface GetRoomResponse {
+  room?: RoomInfo;
+  /** How many are there now. */
+  people?: number;
+  /** Of the caller. */
+  standing?: RoomStandingKind;
+  /** When the caller may speak again, in Unix milliseconds; 0: no time is set. */
+  until?: number;
+}
+
+/** ChangeRoomRequest changes only the fields that are set. */
+export interface ChangeRoomRequest {
+  conversation_id: number;
+  request_id?: string;
+  name?: string;
+  announcement?: string;
+  /** As in CreateRoomRequest. Who is there may stay. */
+  seats?: number;
+  muted_all?: boolean;
+}
+
+export type ChangeRoomResponse = Record<string, never>;
+
+export interface DissolveRoomRequest {
+  conversation_id: number;
+  request_id?: string;
+}
+
+export type DissolveRoomResponse = Record<string, never>;
+
+export interface OwnRoomsRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default and the maximum. */
+  limit?: number;
+}
+
+export interface OwnRoomsResponse {
+  rooms?: GetRoomResponse[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+/** When a room is busy or a connection is slow, low messages are refused or dropped first, and high ones last. */
+export type SayRequestPriority =
+  /** Normal. */
+  | 'PRIORITY_UNSPECIFIED'
+  | 'LOW'
+  /** Only for admins and server keys. */
+  | 'HIGH';
+
+export interface SayRequest {
+  conversation_id: number;
+  content?: Content;
+  priority?: SayRequestPriority;
+}
+
+export type SayResponse = Record<string, never>;
+
+export interface RoomPeopleRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 100 is the default and the maximum. */
+  limit?: number;
+}
+
+export interface RoomPeopleResponse {
+  /** Only admins see other standings than ADMIN and OWNER. */
+  people?: RoomStanding[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+  /** Of all who are there. */
+  count?: number;
+}
+
+export interface SetRoomStandingRequest {
+  conversation_id: number;
+  request_id?: string;
+  user_id?: string;
+  /** KIND_UNSPECIFIED: they are like everybody else. */
+  kind?: RoomStandingKind;
+  /** Only with MUTED: for how long, up to 366 days; 0: until it is lifted. */
+  seconds?: number;
+}
+
+export type SetRoomStandingResponse = Record<string, never>;
+
+export interface RoomStandingsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface RoomStandingsResponse {
+  people?: RoomStanding[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface SetRoomAttributeRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** 1 to 128 characters, without control characters. */
+  key?: string;
+  /** Up to 4,096 characters; empty: the attribute is deleted. */
+  value?: string;
+}
+
+export type SetRoomAttributeResponse = Record<string, never>;
+
+export interface RoomAttributesRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+}
+
+export interface RoomAttributesResponse {
+  attributes?: RoomAttribute[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+/** RoomSaid is a message in a room. Nobody can get it later. */
+export interface RoomSaid {
+  /** Empty: the tenant's server. */
+  user_id?: string;
+  content?: Content;
+  priority?: SayRequestPriority;
+  /** Of the speaker, if they are an admin or the owner. */
+  role?: Role;
+}
+
+/** RoomCrowd says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People. */
+export interface RoomCrowd {
+  /** How many are there now. */
+  people?: number;
+  /** Since the last RoomCrowd. */
+  came?: number;
+  went?: number;
+}
+
+/** RoomChanged contains a room after a change. */
+export interface RoomChanged {
+  room?: RoomInfo;
+}
+
+/** RoomAttributeSet contains an attribute after a change. Without a value it was deleted. */
+export interface RoomAttributeSet {
+  key?: string;
+  value?: string;
+}
+
+/** RoomStandingChanged tells somebody who is in a room their new standing. */
+export interface RoomStandingChanged {
+  kind?: RoomStandingKind;
+  /** As in RoomStanding. */
+  until?: number;
+}
+
+export type RoomStandingKind =
+  | 'KIND_UNSPECIFIED'
+  | 'BANNED'
+  | 'MUTED'
+  /** They may speak while all are muted. */
+  | 'ALLOWED'
+  | 'ADMIN'
+  | 'OWNER';
+
+/** A RoomStanding sets somebody apart in a room, whether they are there or not. A person has at most one. */
+export interface RoomStanding {
+  user_id?: string;
+  kind?: RoomStandingKind;
+  /** Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted. */
+  until?: number;
+  /** Unix milliseconds. */
+  since?: number;
+}
+
+/** A RoomAttribute is a value that an app keeps with a room. */
+export interface RoomAttribute {
+  key?: string;
+  value?: string;
 }
 
 /** An Installation is the app that signs in. */

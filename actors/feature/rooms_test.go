@@ -1,0 +1,172 @@
+package feature_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/sim"
+)
+
+// openRoom opens a room in which its owner and some others are.
+func (s *server) openRoom(owner entity.Caller, others ...string) uint64 {
+	s.t.Helper()
+	s.Guests = sim.Guests{{}: append([]string{owner.User}, others...)}
+	return do[*pb.CreateRoomResponse](s, owner, "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"}).ConversationId
+}
+
+func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.RoomStanding_Kind) *entity.Error {
+	s.t.Helper()
+	_, refused := s.try(c, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: user, Kind: kind})
+	return refused
+}
+
+func (s *server) seating(c entity.Caller, room uint64) *entity.Seating {
+	policy, _ := entity.Profile("dev")
+	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &policy, 1).Seating
+}
+
+func (s *server) seenInRoom(c entity.Caller, room uint64) string {
+	s.t.Helper()
+	resp, ids := do[*pb.RoomPeopleResponse](s, c, "Rooms.People", &pb.RoomPeopleRequest{ConversationId: room}), []string{}
+	for _, p := range resp.People {
+		ids = append(ids, p.UserId)
+	}
+	return fmt.Sprint(ids, " of ", resp.Count)
+}
+
+func TestToSpeakInARoomWritesNothing(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	room := s.openRoom(ann, "bob")
+	before := s.Rows().Clone()
+	for _, c := range []entity.Caller{ann, caller(1, "bob"), entity.KeyCaller(1, "shop", "")} {
+		do[*pb.SayResponse](s, c, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: say("hello")})
+	}
+	if diff, _ := before.Diff(s.Rows()); diff != "" { // A model does not fail.
+		t.Errorf("the rows have changed: %s", diff)
+	}
+}
+
+// Otherwise something could be stored in a room, or about it in a list of chats.
+func TestOtherMethodsTakeARoomForAConversationThatDoesNotExist(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	room := s.openRoom(ann)
+	for _, m := range s.reg.Offered() {
+		fields := m.New().ProtoReflect().Descriptor().Fields()
+		if m.Gateway || m.Feature == "rooms" || fields.ByName("conversation_id") == nil {
+			continue
+		}
+		ask := func(who entity.Caller, conversation uint64) string {
+			req := m.New().ProtoReflect()
+			req.Set(fields.ByName("conversation_id"), protoreflect.ValueOfUint64(conversation))
+			if content := fields.ByName("content"); content != nil {
+				req.Set(content, protoreflect.ValueOfMessage(say("hello").ProtoReflect()))
+			}
+			reply, refused := s.try(who, m.Name, req.Interface())
+			return strings.ReplaceAll(fmt.Sprint(reply, refused), fmt.Sprint(conversation), "ID")
+		}
+		for _, who := range []entity.Caller{ann, entity.KeyCaller(1, "shop", "")} {
+			if got, want := ask(who, room), ask(who, room+1); got != want {
+				t.Errorf("%s of %q = %s, want %s", m.Name, who.User, got, want)
+			}
+		}
+	}
+}
+
+func TestARoomKeepsStrangersFromMinors(t *testing.T) {
+	s := newServer(t)
+	ann, mia, eve := s.signUp("ann"), s.signUp("mia"), s.signUp("eve")
+	s.turnsOutAMinor(mia)
+	room := s.openRoom(ann, "mia", "eve")
+	if _, refused := s.try(mia, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); refused == nil || s.seating(mia, room) != nil {
+		t.Error("a minor may enter the room of a stranger")
+	}
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann"})
+	if s.seating(mia, room) == nil {
+		t.Error("a minor may not enter the room of a contact")
+	}
+	if got, want := s.seenInRoom(eve, room)+", "+s.seenInRoom(ann, room), "[ann eve] of 3, [ann mia eve] of 3"; got != want {
+		t.Errorf("a stranger and a contact see %s, want %s", got, want)
+	}
+	hers := s.openRoom(eve, "mia")
+	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStanding_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStanding_ADMIN); hidden == nil || hidden.Msg != absent.Msg {
+		t.Errorf("a stranger makes a minor an admin: %v, want %v", hidden, absent)
+	}
+}
+
+func TestARoomKnowsWhomSomebodyDoesNotHear(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	room := s.openRoom(ann, "bob")
+	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
+	if got := s.seating(bob, room); !slices.Equal(got.Blocked, []uint64{ann.Number}) || got.Seats != 10_000 || len(s.seating(ann, room).Blocked) > 0 {
+		t.Errorf("the seating of bob = %v, want 10,000 seats, and that only he does not hear the other", got)
+	}
+	if s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED) != nil || s.seating(bob, room) != nil {
+		t.Error("who is banned may enter")
+	}
+}
+
+func TestTheRoomOfAnErasedOwnerGoesToItsOldestAdmin(t *testing.T) {
+	s := newServer(t)
+	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	owner, first, second, banned := s.signUp("olivia"), s.signUp("fiona"), s.signUp("simon"), s.signUp("boris")
+	room := s.openRoom(owner, "fiona", "simon")
+	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
+	s.setStanding(owner, room, "fiona", pb.RoomStanding_ADMIN)
+	s.setStanding(owner, room, "simon", pb.RoomStanding_ADMIN)
+	s.setStanding(owner, room, "boris", pb.RoomStanding_BANNED)
+	for _, c := range []entity.Caller{banned, owner, second} {
+		if s.deleteAccount(c); s.rowsWith(c.User) > 0 {
+			t.Errorf("%d rows name %s, who was erased", s.rowsWith(c.User), c.User)
+		}
+	}
+	if own := do[*pb.OwnRoomsResponse](s, first, "Rooms.Own", &pb.OwnRoomsRequest{}).Rooms; len(own) != 1 || own[0].Standing != pb.RoomStanding_OWNER {
+		t.Errorf("the rooms of the first admin = %v, want one as its owner", own)
+	}
+	if s.deleteAccount(first); s.rowsWith("lobby")+s.rowsWith("oolong")+s.rowsWith("fiona") > 0 {
+		t.Error("something is left of a room without an owner")
+	}
+}
+
+func TestWhatARoomStoresIsLimited(t *testing.T) {
+	s := newServer(t)
+	ann, key := s.signUp("ann"), entity.KeyCaller(1, "shop", "")
+	room := s.openRoom(ann)
+	until := func(refuses func(i int) *entity.Error) (n int) {
+		for n < 2000 && refuses(n) == nil {
+			n++
+		}
+		return n
+	}
+	admins := until(func(i int) *entity.Error {
+		return s.setStanding(key, room, fmt.Sprint("admin", i), pb.RoomStanding_ADMIN)
+	})
+	attributes := until(func(i int) *entity.Error {
+		_, refused := s.try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: fmt.Sprint(i), Value: strings.Repeat("\x01", 4096)})
+		return refused
+	})
+	listed := 0
+	for page := (&pb.RoomAttributesResponse{}); listed == 0 || page.Cursor != ""; listed += len(page.Attributes) {
+		page = do[*pb.RoomAttributesResponse](s, ann, "Rooms.Attributes", &pb.RoomAttributesRequest{ConversationId: room, Cursor: page.Cursor})
+		if entity.Weight(page) > 2*entity.MaxPageBytes {
+			t.Fatalf("a page of attributes weighs %d bytes", entity.Weight(page))
+		}
+	}
+	if admins != 99 || attributes != 100 || listed != 100 {
+		t.Errorf("%d admins, and %d attributes of which %d are listed; want 99, 100 and 100", admins, attributes, listed)
+	}
+	do[*pb.SetRoomStandingResponse](s, ann, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStanding_MUTED, Seconds: 60})
+	named := s.rowsWith("mallory")
+	if s.passes(2 * time.Hour); s.rowsWith("mallory") != named-1 {
+		t.Error("the row of a mute stays when it is over")
+	}
+}

@@ -1,0 +1,68 @@
+package sim
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Guests stands for the gateway: it has the ids of those who are in each room, in the order of their coming. Those under the
+// zero Ref are in every room.
+type Guests map[entity.Ref][]string
+
+func (g Guests) of(room entity.Ref) []string { return slices.Concat(g[entity.Ref{}], g[room]) }
+
+// Inside implements entity.Guests.
+func (g Guests) Inside(room entity.Ref, user uint64) bool {
+	return slices.ContainsFunc(g.of(room), func(id string) bool { return entity.UserNumber(room.Tenant, id) == user })
+}
+
+// Guests implements entity.Guests.
+func (g Guests) Guests(room entity.Ref, after uint64, limit int) (page []entity.Guest, count int) {
+	all := g.of(room)
+	for i, id := range all {
+		if ticket := uint64(i + 1); ticket > after && len(page) < limit {
+			page = append(page, entity.Guest{User: id, Ticket: ticket})
+		}
+	}
+	return page, len(all)
+}
+
+// roomers are in every room of a crash simulation. One person is not, so that they are refused.
+var roomers = Guests{{}: people[:len(people)-1]}
+
+// host plans the life of a room. The oracle knows no rooms, for they have no log: so random calls do not find them.
+func (d *driver) host() {
+	t, ok := d.w.core.Tenant(d.pick("east", "west"))
+	if !ok {
+		panic("sim: a tenant is missing")
+	}
+	cast := d.shuffled()
+	d.planFor(t, cast[0], "Rooms.Create", &pb.CreateRoomRequest{RequestId: d.text("request_id"), Name: "lobby"})
+	room := d.planned[len(d.planned)-1].To.ID
+	plan := func(who, method string) {
+		req := d.w.reg.ByName(method).New()
+		d.try("rooms")
+		d.fill(req.ProtoReflect(), 0)
+		if set, ok := req.(*pb.SetRoomStandingRequest); ok && (set.Kind != pb.RoomStanding_MUTED || d.one(2)) {
+			set.Seconds = 0
+		}
+		if id := req.ProtoReflect().Descriptor().Fields().ByName("conversation_id"); id != nil {
+			req.ProtoReflect().Set(id, protoreflect.ValueOfUint64(room))
+		}
+		d.planFor(t, who, method, req)
+	}
+	d.pause()
+	plan(cast[0], "Rooms.SetAttribute")
+	d.planFor(t, cast[0], "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: cast[1], Kind: pb.RoomStanding_ADMIN})
+	for range 4 {
+		plan(d.pick(cast[:2]...), d.pick("Rooms.SetStanding", "Rooms.SetStanding", "Rooms.Change", "Rooms.Standings", "Rooms.Own"))
+		plan(d.pick(cast...), d.pick("Rooms.Say", "Rooms.Say", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
+	}
+	if d.one(4) {
+		plan(cast[0], "Rooms.Dissolve")
+	}
+}
