@@ -44,13 +44,19 @@ func (s *server) seenInRoom(c entity.Caller, room uint64) string {
 func TestToSpeakInARoomWritesNothing(t *testing.T) {
 	s := newServer(t)
 	ann := s.signUp("ann")
-	room := s.openRoom(ann, "bob")
-	before := s.Rows().Clone()
-	for _, c := range []entity.Caller{ann, caller(1, "bob"), entity.KeyCaller(1, "shop", "")} {
-		do[*pb.SayResponse](s, c, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: say("hello")})
+	room, bursts := s.openRoom(ann, "bob"), ""
+	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
+		call, _ := s.reg.NewCall(s.reg.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: say("hello"), Priority: pb.SayRequest_Priority(i)})
+		out, err := s.Call(call)
+		if err != nil || len(out.Signals) != 1 || len(out.Writes)+len(out.Tells)+len(out.Events) > 0 {
+			t.Fatalf("the outcome has %d signals and %d writes (%v, %v); want one signal and nothing else", len(out.Signals), len(out.Writes), out.Err, err)
+		}
+		for _, q := range out.Quotas {
+			bursts += fmt.Sprint(" ", q.Burst, "/", q.Every)
+		}
 	}
-	if diff, _ := before.Diff(s.Rows()); diff != "" { // A model does not fail.
-		t.Errorf("the rows have changed: %s", diff)
+	if want := " 5/1s 40/50ms 5/1s 20/50ms 60/50ms"; bursts != want {
+		t.Errorf("the quotas of a normal and a low message, and of a high one of the tenant are%s, want%s", bursts, want)
 	}
 }
 
@@ -89,12 +95,15 @@ func TestARoomKeepsStrangersFromMinors(t *testing.T) {
 	if _, refused := s.try(mia, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); refused == nil || s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
-	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann"})
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	if s.seating(mia, room) == nil {
 		t.Error("a minor may not enter the room of a contact")
 	}
 	if got, want := s.seenInRoom(eve, room)+", "+s.seenInRoom(ann, room), "[ann eve] of 3, [ann mia eve] of 3"; got != want {
 		t.Errorf("a stranger and a contact see %s, want %s", got, want)
+	}
+	if got := s.seenInRoom(entity.KeyCaller(1, "shop", "eve"), room); got != "[ann eve] of 3" {
+		t.Errorf("a server key sees %s for a stranger, want what she sees", got)
 	}
 	hers := s.openRoom(eve, "mia")
 	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStanding_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStanding_ADMIN); hidden == nil || hidden.Msg != absent.Msg {

@@ -134,7 +134,7 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb
 	if req.Kind == pb.RoomStanding_OWNER && old != pb.RoomStanding_ADMIN {
 		return entity.Errorf(entity.Denied, "only an admin can become the owner")
 	}
-	if shown, err := sees(tx, req.UserId); err != nil || shown {
+	if there, err := sees(tx, req.UserId); err != nil || there {
 		return err
 	}
 	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")

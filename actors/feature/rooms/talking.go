@@ -71,17 +71,22 @@ func spend(tx *entity.Tx, priority pb.SayRequest_Priority) {
 
 // requireInside returns an error if the caller is a person who is not in the room.
 func requireInside(v entity.Viewer) error {
-	if shown, err := sees(v, v.Caller().User); err != nil || shown {
+	if there, err := sees(v, v.Caller().User); err != nil || there {
 		return err
 	}
 	return entity.Errorf(entity.Denied, "enter the room first: subscribe to its channel")
 }
 
-// sees reports whether the caller may know that somebody is in the room. A server key needs nobody to be there.
+// sees is shown for what somebody has to be there for. A server key needs nobody to be there.
 func sees(v entity.Viewer, id string) (bool, error) {
 	if v.Caller().Key() != "" {
 		return true, nil
 	}
+	return shown(v, id)
+}
+
+// shown reports whether somebody is in the room, as far as the caller may know.
+func shown(v entity.Viewer, id string) (bool, error) {
 	said, err := entity.Ask[*pb.ShowsInRoomResponse](v, &pb.ShowsInRoomRequest{UserId: id, ConversationId: v.Self().ID})
 	return said.GetYes(), err
 }
@@ -105,7 +110,7 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].Ticket)
 	}
 	for _, guest := range page {
-		if shown, _ := sees(v, guest.User); !shown { // Without an answer they are left out.
+		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Without an answer they are left out.
 			continue
 		}
 		item := &pb.RoomStanding{UserId: guest.User}

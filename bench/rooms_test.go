@@ -1,0 +1,48 @@
+package bench
+
+import (
+	"fmt"
+	"syscall"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// crowd stands for the gateway: everybody is in every room.
+type crowd struct{}
+
+func (crowd) Inside(entity.Ref, uint64) bool                       { return true }
+func (crowd) Guests(entity.Ref, uint64, int) ([]entity.Guest, int) { return nil, 0 }
+
+// BenchmarkRoom measures what is said in a room beside a message to a group, through the real host and store, one at a
+// time. Nobody listens: BenchmarkPublished in package session measures that.
+func BenchmarkRoom(b *testing.B) {
+	w := newLoginServer(b, 0)
+	w.host.Guests = crowd{}
+	number, _ := w.host.Tenant(tenant)
+	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
+		entity.PolicyKeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
+	}
+	me, _, _ := verifier(number).Verify("me")
+	group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "team"}).(*pb.CreateGroupResponse).ConversationId
+	room := w.call(me, "Rooms.Create", &pb.CreateRoomRequest{RequestId: "room", Name: "lobby"}).(*pb.CreateRoomResponse).ConversationId
+	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "a message of about fifty bytes, as people write them"}}}
+	measure := func(method string, req func(i int) proto.Message) {
+		b.Run(method, func(b *testing.B) {
+			b.ReportAllocs()
+			began, stamp := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published()
+			for i := 0; b.Loop(); i++ {
+				w.call(me, method, req(i))
+			}
+			b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
+			b.ReportMetric(float64(w.host.Published()-stamp)/float64(b.N), "fsyncs/op")
+		})
+	}
+	measure("Messages.Send", func(i int) proto.Message {
+		return &pb.SendRequest{ConversationId: group, RequestId: fmt.Sprint(i), Content: content}
+	})
+	measure("Rooms.Say", func(int) proto.Message { return &pb.SayRequest{ConversationId: room, Content: content} })
+}

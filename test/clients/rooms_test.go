@@ -1,0 +1,92 @@
+package clients
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/centrifugal/centrifuge-go"
+)
+
+// A visit is a subscription of a device to a room.
+type visit struct {
+	*device
+	heard   []string // what was said
+	in, out bool
+}
+
+// visits waits until the server has let the device in, or has refused it.
+func (d *device) visits(room uint64) *visit {
+	d.t.Helper()
+	v := &visit{device: d}
+	d.client.OnMessage(func(e centrifuge.MessageEvent) {
+		if bytes.Contains(e.Data, []byte("RoomSaid")) {
+			d.change(func() { v.heard = append(v.heard, string(e.Data)) })
+		}
+	})
+	sub, err := d.client.NewSubscription(logOf(room))
+	must(d.t, err)
+	sub.OnSubscribed(func(centrifuge.SubscribedEvent) { d.change(func() { v.in = true }) })
+	sub.OnUnsubscribed(func(centrifuge.UnsubscribedEvent) { d.change(func() { v.out = true }) })
+	must(d.t, sub.Subscribe())
+	d.until("an answer to its subscription", func() bool { return v.in || v.out })
+	return v
+}
+
+func (v *visit) hearsSaid(words string) {
+	v.t.Helper()
+	v.until(words, func() bool { return strings.Contains(strings.Join(v.heard, ""), words) })
+}
+
+// The tenant has a webhook that is down, so whatever is meant for it stays in the store. A backup and an export have
+// nothing but rows of the store.
+func TestNoFileHasWhatWasSaidInARoom(t *testing.T) {
+	t.Parallel()
+	s := startWith(t, newReceiver(t).hooked()+"[tenants.hooked.policy]\nspeaker_messages_per_minute = 1\n")
+	people := s.people("hooked", "ann", "bob", "cat", "dan")
+	ann, bob, cat, dan := people[0], people[1], people[2], people[3]
+	room := ann.post(t, "Rooms.Create", object{"name": "lobby", "seats": 2}).number(t, "conversation_id")
+	saying := func(words string) object { return object{"conversation_id": room, "content": text(words)} }
+	enters := func(p *person, name string) *visit { return p.device(t, name, speaksJSON).visits(room) }
+	speaker, _, late, owner := enters(bob, "phone"), enters(cat, "phone"), enters(dan, "phone"), enters(ann, "phone")
+	if !late.out || !owner.in {
+		t.Errorf("a full room has refused a guest: %v, and let its owner in: %v; want both", late.out, owner.in)
+	}
+	for range 5 {
+		speaker.ask("Rooms.Say", saying("canary-in-a-room"))
+	}
+	owner.hearsSaid("canary-in-a-room")
+	if _, err := speaker.call(within(t), "Rooms.Say", saying("canary-too-fast")); err == nil || !strings.Contains(err.Error(), "too fast") {
+		t.Errorf("the sixth message in a row: %v, want a refusal", err)
+	}
+
+	began := time.Now()
+	owner.ask("Rooms.SetStanding", object{"conversation_id": room, "user_id": bob.id, "kind": "BANNED"})
+	speaker.until("the end of its subscription", func() bool { return speaker.out })
+	t.Logf("who was banned was out after %v", time.Since(began))
+	if again := enters(bob, "laptop"); !again.out {
+		t.Error("who is banned gets in with another device")
+	}
+	ann.say(t, ann.direct(t, bob), "canary-in-a-chat")
+
+	must(t, s.kill())
+	var files []byte
+	must(t, filepath.WalkDir(s.dir, func(path string, f fs.DirEntry, err error) error {
+		if err != nil || !f.Type().IsRegular() {
+			return err
+		}
+		content, err := os.ReadFile(path) // All is still in the write-ahead log, which is not compressed.
+		files = append(files, content...)
+		return err
+	}))
+	for canary, want := range map[string]bool{"canary-in-a-chat": true, "canary-in-a-room": false, "canary-too-fast": false} {
+		if got := bytes.Contains(files, []byte(canary)); got != want {
+			t.Errorf("a file has %s: %v, want %v", canary, got, want)
+		}
+	}
+	must(t, s.run())
+}
