@@ -77,6 +77,7 @@ function Rail() {
 
 function Chat() {
   const at = route.value;
+  if (at.at === 'chat' && at.room) return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
   if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation }} />;
   if (!dialog) return <section class="talk empty">{dialogs.value.size > 0 && <div class="nothing grow"><Icon name="chats" /><h2>{t.chooseChat}</h2></div>}</section>;

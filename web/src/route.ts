@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean }
+  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; room?: boolean }
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };
@@ -12,7 +12,7 @@ export type Route =
 const read = (): Route => {
   const [at, a, b] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
-  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files' };
+  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files', room: b === 'room' };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
@@ -24,7 +24,7 @@ export const route = signal(read());
 export const readRoute = () => { route.value = read(); };
 addEventListener('hashchange', readRoute);
 
-export const toChat = (conversation: number, further?: number | 'details' | 'files') => `#/c/${conversation}${further ? `/${further}` : ''}`;
+export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;

@@ -8,6 +8,7 @@ import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
 import './history.test.mjs';
+import './rooms.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';
 import './budget.test.mjs';

@@ -6,7 +6,7 @@ import { open as connected, type Refused } from '../api/link.ts';
 import { openDirect } from '../dialogs/direct.ts';
 import { Icon } from '../look/icons.tsx';
 import { Switch } from '../look/rows.tsx';
-import { closeSheet, Sheet } from '../look/sheet.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -36,6 +36,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
         {link && <p class="pad"><button class="button main" onClick={follow}><Icon name="forward" small />{t.openLink}</button></p>}
       </Pick>
       <footer class="ends">
+        {!chosen.value.length && <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>{t.room}</button>}
         <button class={`button${chosen.value.length > 1 ? ' main' : ''}`} onClick={next}>{t.groupOrChannel}</button>
         {only && <button class="button main" onClick={write}><span class="cut">{t.writeTo(nameOf(person(only)))}</span></button>}
       </footer>
