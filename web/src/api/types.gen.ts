@@ -659,7 +659,8 @@ export interface Methods {
   'Rooms.Own': [OwnRoomsRequest, OwnRoomsResponse];
   /**
    * Say sends a text or a custom message to those who are in the room. The caller has to be there, unless it is a server key.
-   * There is no request id, because that would be stored: a call that is repeated is heard twice.
+   * There is no request id, because that would be stored: a call that is repeated is heard twice. It is refused as exhausted
+   * beyond the policy's speaker_messages_per_minute and room_messages_per_second.
    */
   'Rooms.Say': [SayRequest, SayResponse];
   /**
