@@ -109,7 +109,7 @@ func newWorld(t *testing.T, s *server) *world {
 	former.post(t, "Groups.Leave", object{"conversation_id": w.group})
 	owner.post(t, "Groups.Change", object{"conversation_id": w.group, "join_rule": "INVITED"})
 	w.direct = former.post(t, "Directs.Open", object{"user_id": owner.id}).number(t, "conversation_id")
-	w.room = owner.post(t, "Rooms.Create", object{"name": "lobby"}).number(t, "conversation_id")
+	w.room = owner.post(t, "Rooms.Create", object{"request_id": "room", "name": "lobby"}).number(t, "conversation_id")
 	former.say(t, w.direct, "may I return?")
 	return w
 }

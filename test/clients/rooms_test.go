@@ -49,7 +49,7 @@ func TestNoFileHasWhatWasSaidInARoom(t *testing.T) {
 	s := startWith(t, newReceiver(t).hooked()+"[tenants.hooked.policy]\nspeaker_messages_per_minute = 1\n")
 	people := s.people("hooked", "ann", "bob", "cat", "dan")
 	ann, bob, cat, dan := people[0], people[1], people[2], people[3]
-	room := ann.post(t, "Rooms.Create", object{"name": "lobby", "seats": 2}).number(t, "conversation_id")
+	room := ann.post(t, "Rooms.Create", object{"request_id": "room", "name": "lobby", "seats": 2}).number(t, "conversation_id")
 	saying := func(words string) object { return object{"conversation_id": room, "content": text(words)} }
 	enters := func(p *person, name string) *visit { return p.device(t, name, speaksJSON).visits(room) }
 	speaker, _, late, owner := enters(bob, "phone"), enters(cat, "phone"), enters(dan, "phone"), enters(ann, "phone")
