@@ -186,7 +186,7 @@ func (c *Core) enqueue(b *Box, it item) {
 		b.calls--
 	}
 	b.used = c.Clock.Elapsed()
-	if b.queued == 0 && b.memory.Empty() {
+	if b.queued == 0 && b.memory.Empty() && b.debts == nil { // A room has no log.
 		c.putAway(s, b)
 	}
 	s.mu.Unlock()

@@ -161,6 +161,7 @@ func admit(tx *entity.Tx, w way, users ...string) error {
 	if err := requireRoom(tx, len(users)); err != nil {
 		return err
 	}
+	by := opener(tx, w)
 	for _, user := range users {
 		liftBan(tx, user)
 		endInvitation(tx, user)
@@ -173,7 +174,7 @@ func admit(tx *entity.Tx, w way, users ...string) error {
 	default:
 		said = &pb.MembersJoined{UserIds: users}
 	}
-	if err := conversation.Admit(tx, said, w.how, users...); err != nil {
+	if err := conversation.Admit(tx, said, w.how, by, users...); err != nil {
 		return err
 	}
 	for _, user := range users {
@@ -224,7 +225,7 @@ type way struct {
 func wayIn(v entity.Viewer, token string) (way, error) {
 	var w way
 	switch id, link := findLink(v, token); {
-	case closed(v):
+	case closed(v) || outsideTribe(v):
 	case link != nil && !link.NeedsApproval:
 		w = way{pb.Admission_LINK, id}
 	case conversation.Of(v).JoinRule == pb.JoinRule_OPEN:

@@ -1,10 +1,8 @@
 package groups
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -31,22 +29,6 @@ func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, er
 func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogResponse, error) {
 	conversation.PurgeAdminLog(tx)
 	return &pb.PurgeAdminLogResponse{}, nil
-}
-
-// auditSettings notes what Change changes, under the names of its fields.
-func auditSettings(tx *entity.Tx, from, to *pb.Conversation) {
-	settings := func(c *pb.Conversation) [][2]string {
-		p := c.Permissions
-		return [][2]string{
-			{"name", c.Name}, {"announcement", c.Announcement}, {"history_hidden", strconv.FormatBool(c.HistoryHidden)}, {"join_rule", c.JoinRule.String()},
-			{"send", p.Send.String()}, {"invite", p.Invite.String()}, {"change_info", p.ChangeInfo.String()}, {"pin", p.Pin.String()},
-			{"withheld", strings.Trim(fmt.Sprint(p.Withheld), "[]")},
-		}
-	}
-	after := settings(to)
-	for i, before := range settings(from) {
-		conversation.AuditSetting(tx, before[0], before[1], after[i][1])
-	}
 }
 
 // audited notes the events of other features.

@@ -55,6 +55,7 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 		Type: pb.Conversation_ROOM, CreatedAt: tx.Now().UnixMilli(), Name: req.Name, Announcement: req.Announcement,
 		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_OWNER},
 		Roles:       []*pb.CustomRole{{Id: allowList, Allows: []pb.Right_Kind{pb.Right_SEND}}},
+		LastRole:    allowList,
 		Large:       true, // Signals go to subscribers.
 	}
 	room := &pb.Room{OwnerId: tx.Caller().User, Seats: req.Seats}

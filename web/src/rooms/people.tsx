@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/link.ts';
 import type { RoomStanding } from '../api/types.gen.ts';
-import { Link } from '../groups/link.tsx';
+import { Copy, linkTo } from '../groups/link.tsx';
 import { PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openMenu } from '../look/menu.tsx';
@@ -99,6 +99,7 @@ export function Who({ visit }: { visit: Visit }) {
 export function Settings({ visit }: { visit: Visit }) {
   const { conversation_id } = visit;
   const { room = {}, standing } = visit.about.value!;
+  const link = `${linkTo(conversation_id)}/room`;
   const name = useSignal(room.name ?? '');
   const announcement = useSignal(room.announcement ?? '');
   const changed = name.value.trim() && (name.value.trim() !== room.name || announcement.value.trim() !== (room.announcement ?? ''));
@@ -111,7 +112,7 @@ export function Settings({ visit }: { visit: Visit }) {
     <Sheet title={say.manage}>
       <div class="scroll rooms">
         <ul class="rows">
-          <Link conversation={conversation_id} room={say.link} />
+          <li><span class="grow"><b>{say.link}</b><br /><span class="small soft link">{link}</span></span><Copy text={link} /></li>
           {runs(visit) && <Switch name={say.muteAll} hint={say.muteAllSays} on={Boolean(room.muted_all)} set={(muted_all) => void post('Rooms.Change', { conversation_id, muted_all })} />}
         </ul>
         {runs(visit) && <>
