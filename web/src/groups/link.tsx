@@ -11,7 +11,7 @@ export const linkTo = (conversation: number, token?: string) => `${location.orig
 
 /** linked is where a text leads: a link, or the number of a conversation. */
 export function linked(text: string): string | undefined {
-  const [, digits, token] = /^(?:.*#\/c\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
+  const [, digits, token] = /^(?:.*#\/[ct]\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
   return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;
 }
 

@@ -9,7 +9,11 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { gist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
+<<<<<<< HEAD
 import { go, toChat } from '../route.ts';
+=======
+import { go, route, toTribe } from '../route.ts';
+>>>>>>> origin/main
 import type { Dialog } from '../store/dialog.ts';
 import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
@@ -41,6 +45,10 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
   const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
   const was = parted.value.get(conversation_id);
   useEffect(() => { if (was?.unsaid) go('#/'); }, [was]); // A request that was declined or blocked, or a page.
+  useEffect(() => { // A tribe has a face of its own. Only a link shows a hidden one, so that stays here.
+    const { seq } = route.value as { seq?: number };
+    if (group.value?.type === 'TRIBE' && !link) location.replace(seq ? toTribe(conversation_id, seq) : toTribe(conversation_id));
+  }, [group.value]);
   const joinable = group.value && !group.value.role;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
   const decline = () => {
