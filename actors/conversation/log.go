@@ -71,6 +71,9 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 		return threadReach(v, viewer)
 	}
 	m := person(v, viewer)
+	if m == nil && Of(v).GetType() == pb.Conversation_ROOM {
+		return reachInRoom(v, viewer)
+	}
 	if m == nil {
 		return entity.Reach{}
 	}

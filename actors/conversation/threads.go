@@ -50,6 +50,7 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 		key, row := enroll(tx, info, me.UserId)
 		row.Readable, me.Number = []*pb.Interval{{From: 1, Through: 1}}, row.Number
 		Members.Put(tx, key, row)
+		info.LatestFrom = 1
 		Info.Put(tx, info)
 		tx.Tell(tx.Caller().Ref(), &pb.LeadToPageRequest{UserId: me.UserId, ConversationId: tx.Self().ID})
 	}

@@ -63,6 +63,9 @@ func (d *driver) export(who entity.Caller) {
 // readableBy returns the messages that the copy for a user must have, as messagesIn does. Of a protected
 // conversation, it has only the words of the user.
 func (t *talk) readableBy(user string) (all []string) {
+	if t.forum.post != 0 && t.forum.rows[user] == nil { // They have neither written nor liked a comment here.
+		return nil
+	}
 	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
 		if t.may(user, seq) && !t.gone[seq] {
 			text := t.text(user, seq).GetText().GetText()

@@ -87,10 +87,15 @@ func (o *oracle) returned(t *talk, byAdmin bool, users ...string) {
 // pardoned ends the bans of people to whom an admin has sent an invitation.
 func (o *oracle) pardoned(t *talk, by string, invited []string) {
 	for _, user := range invited {
-		if t.roles[by] >= pb.Role_ADMIN {
+		if t.pardons(by) {
 			delete(t.banned, user)
 		}
 	}
+}
+
+// pardons reports whether a member may have the right to lift bans.
+func (t *talk) pardons(user string) bool {
+	return t.roles[user] >= pb.Role_ADMIN || len(t.forum.rows[user].GetRoles()) > 0
 }
 
 // resize decides whether a conversation is large, after a change of its members.

@@ -172,7 +172,7 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.GroupChanged:
 		t.hidden = b.HistoryHidden
 	case *pb.MemberJoined:
-		o.returned(t, t.roles[e.By] >= pb.Role_ADMIN, b.UserId)
+		o.returned(t, t.pardons(e.By), b.UserId)
 		t.join(b.UserId, e.Seq)
 	case *pb.MembersJoined:
 		o.returned(t, false, b.UserIds...)
@@ -291,7 +291,7 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 	case *pb.UnpinRequest:
 		return func() { o.talk(c.To).unpin(req.Seq) }
 	case *pb.RemoveRequest:
-		return func() { o.talk(c.To).banned[req.UserId] = len(o.talk(c.To).members[req.UserId]) > 0 }
+		return func() { o.talk(c.To).banned[req.UserId] = len(o.talk(c.To).members[req.UserId]) > 0 && req.Until == 0 }
 	case *pb.UnbanRequest:
 		return func() { delete(o.talk(c.To).banned, req.UserId) }
 	case *pb.InviteRequest:

@@ -56,6 +56,9 @@ const patience = { connection: 5000, reply: 30_000 };
 
 let client: Centrifuge | undefined;
 
+/** socket is for screens that are loaded later, and subscribe by themselves. */
+export const socket = () => client;
+
 /** connect opens the connection, and keeps opening it until the server ends it for good. */
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
