@@ -4,12 +4,8 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-<<<<<<< HEAD
   | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; room?: boolean; link?: string }
-=======
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; link?: string }
->>>>>>> origin/main
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
   | { at: 'settings'; page: string };

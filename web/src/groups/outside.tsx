@@ -9,11 +9,7 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { gist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
-<<<<<<< HEAD
-import { go, toChat } from '../route.ts';
-=======
-import { go, route, toTribe } from '../route.ts';
->>>>>>> origin/main
+import { go, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
