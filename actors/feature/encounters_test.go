@@ -215,8 +215,7 @@ func (s *server) rowsOfEncounters() map[string]int {
 func (s *server) rowsOfPair(a, b string) (n int) {
 	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
 		has := func(number uint64) bool { return bytes.Contains(key, entity.Key(nil).U64(number)) }
-		if table, _ := s.reg.TableOf(key); table != "Heard" && // The host deletes these; this server does not.
-			(has(entity.Secret{}.DirectNumber(1, a, b)) || has(entity.UserNumber(1, a)) && has(entity.UserNumber(1, b))) {
+		if has(entity.Secret{}.DirectNumber(1, a, b)) || has(entity.UserNumber(1, a)) && has(entity.UserNumber(1, b)) {
 			n++
 		}
 		return true

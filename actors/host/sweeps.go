@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 )
 
-// sweeps deletes what no timer of an entity deletes in time: dead letters, and data whose time has
+// sweeps deletes what no timer of an entity deletes in time: dead letters, notes of tells, and data whose time has
 // become shorter because the policy has changed. Entities set their timers by the policy of that
 // moment, or none if the data was to stay. So all entities of the tenant are swept once. Only Tick
 // uses it.
@@ -23,6 +23,8 @@ type sweeps struct {
 	since   atomic.Pointer[time.Duration] // when the first of the tenants was begun, by Clock.Elapsed; nil: there are none
 
 	letters time.Duration // when dead letters were last looked at, by Clock.Elapsed
+
+	notes entity.NoteSearch
 }
 
 const (
@@ -33,6 +35,8 @@ const (
 	// once.
 	lettersEvery = time.Hour
 	maxLetters   = 1000
+	// seeksPerTick bounds the search for notes of tells. An entity takes one or two seeks: a million take half an hour.
+	seeksPerTick = 1000
 	// sweptLetters is their class in the metrics.
 	sweptLetters = "dead_letters"
 )
@@ -45,6 +49,7 @@ func (s *sweeps) start(view entity.Reader) error {
 		return fmt.Errorf("read how tenants were swept: %w", err)
 	}
 	c := s.core
+	s.notes.First = uint16(c.stamp % entity.Shards) // So that a server which often restarts gets to all shards.
 	var writes []entity.Write
 	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
 		t := c.numbers[name]
@@ -85,6 +90,10 @@ func (s *sweeps) tick() {
 	if len(s.tenants) == 0 {
 		s.since.Store(nil)
 	}
+	if err := s.forgetNotes(); err != nil {
+		s.core.metrics.unreadable.Inc()
+		s.core.Log.Error("the notes of received tells cannot be read; some may stay", "error", err)
+	}
 	if now := s.core.Clock.Elapsed(); now-s.letters >= lettersEvery {
 		s.letters = now
 		if err := s.dropLetters(); err != nil {
@@ -123,6 +132,22 @@ func (s *sweeps) next() error {
 	}
 	s.tenants, s.shard = s.tenants[1:], 0
 	return nil
+}
+
+// forgetNotes goes through the store once after each start, and deletes the notes of tells that have left the outbox. The job
+// that does so at once is only in memory: a crash loses it, and a backup lacks it.
+func (s *sweeps) forgetNotes() error {
+	if s.notes.Done {
+		return nil
+	}
+	c := s.core
+	view := c.Storage.Snapshot()
+	defer c.giveBack(view)
+	return s.notes.Next(view, seeksPerTick, func(t *entity.Tell) {
+		if c.policies[t.Call.To.Tenant] != nil && !c.outbox.holds(t) {
+			c.post(t.Call.To, &Job{tell: t, forget: true}, 0)
+		}
+	})
 }
 
 // dropLetters deletes the dead letters that their tenants no longer keep.

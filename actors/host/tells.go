@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -223,6 +224,15 @@ func (o *outbox) newest(of pair) (number uint64, any bool) {
 		return 0, q != nil
 	}
 	return q.last.Number, true
+}
+
+// holds reports whether a tell that was received may be delivered again. Such a tell is in memory, for it is the first of
+// its pair or a replayed one.
+func (o *outbox) holds(t *entity.Tell) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	q := o.pairs[pairOf(t)]
+	return q != nil && slices.ContainsFunc(q.tells, func(queued *entity.Tell) bool { return queued.Number == t.Number })
 }
 
 // released handles the tells of an outcome that is now durable.

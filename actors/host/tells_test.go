@@ -422,3 +422,46 @@ func TestWhatAnEventTellsIsExpectedBeforeItIsPublished(t *testing.T) {
 		t.Errorf("when it was published, %v tells were expected, want 1", e.saw)
 	}
 }
+
+func TestNoCrashLeavesTheNoteThatATellWasHeard(t *testing.T) {
+	for crash := range 12 {
+		n := newNode(t)
+		for i := range 3 {
+			n.submit("teller", uint64(10+i), To(2, order(i)...), To(uint64(3+i), Say("told")))
+		}
+		for range crash {
+			n.run()
+			n.commit()
+		}
+		n.start()
+		resumed := len(n.turns)
+		n.Tick()
+		n.turns = slices.Concat(n.turns[resumed:], n.turns[:resumed]) // The sweep comes before the tells that are sent again.
+		n.settle()
+		n.wantRows(fmt.Sprintf("a crash after %d commits", crash), 0, 0, 0)
+		if got := n.texts(2); len(got) != 3*min(crash, 1) {
+			t.Errorf("a crash after %d commits: heard %q, want each once", crash, got)
+		}
+	}
+}
+
+func TestNotesOfTellsAreSweptAFewAtATime(t *testing.T) {
+	n := newNode(t)
+	for i := range uint64(seeksPerTick) {
+		n.submit("teller", 1, To(2+i, Say("told")))
+	}
+	for range 3 {
+		n.run()
+		n.commit()
+	}
+	n.start()
+	n.wantRows("after the crash", 0, 0, seeksPerTick)
+	ticks := 0
+	for ; !n.sweeps.notes.Done; ticks++ {
+		n.Tick()
+		n.settle()
+	}
+	if n.wantRows("after the sweep", 0, 0, 0); ticks < 2 || ticks > 5 {
+		t.Errorf("the sweep took %d ticks, want 2 to 5", ticks)
+	}
+}
