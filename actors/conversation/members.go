@@ -188,7 +188,9 @@ func Expel(tx *entity.Tx, user string) {
 // unseat updates the rows of a member who has left with the event at seq.
 func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
-	lapse(info, m)
+	if lapse(info, m); tx.Planted(entity.RestrictionShed) {
+		m.Restriction = nil
+	}
 	closeAt(m, seq)
 	if card := (pb.MemberAttributesKey{Member: m.Number}); Attributes.Has(tx, card) {
 		Attributes.Delete(tx, card)

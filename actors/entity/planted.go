@@ -36,6 +36,7 @@ const (
 	FileKept              // the owner of a file does not hear that a message with it is gone
 	CellShown             // others are told the cell that a phone has said, and not its area
 	MoveShownAtOnce       // others see a move at once, and not at the next tick
+	RestrictionShed       // a member who leaves loses their restriction
 	bugs
 )
 
@@ -44,7 +45,7 @@ var bugNames = [bugs]string{
 	"undurable-position", "passivate-pending", "outbox-not-resumed", "seq-reused", "requests-forgotten",
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
-	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once",
+	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once", "restriction-shed",
 }
 
 func (b Bug) String() string { return bugNames[b] }
@@ -56,7 +57,7 @@ func (tx *Tx) Planted(b Bug) bool { return tx.memory.planted == b }
 // it, too, and other checks must find it.
 func (b Bug) Anywhere() Bug {
 	switch b {
-	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, CellShown, MoveShownAtOnce:
+	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, RestrictionShed, CellShown, MoveShownAtOnce:
 		return b
 	}
 	return NoBug

@@ -99,6 +99,9 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 		c.steps[ref]++
 	}
 	cl := claim{ref, c.steps[ref], jobName(j)}
+	if !c.blind {
+		c.queued.effects = append(c.queued.effects, c.oracle.ruled(ref, j, turn.Now, out))
+	}
 	if call := j.Call(); call != nil {
 		c.inOrder(call)
 		c.known[call] = cl

@@ -87,7 +87,7 @@ func (o *oracle) returned(t *talk, byAdmin bool, users ...string) {
 // pardoned ends the bans of people to whom an admin has sent an invitation.
 func (o *oracle) pardoned(t *talk, by string, invited []string) {
 	for _, user := range invited {
-		if t.roles[by] >= pb.Role_ADMIN {
+		if t.mayBan(by) {
 			delete(t.banned, user)
 		}
 	}

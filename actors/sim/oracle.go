@@ -64,6 +64,7 @@ type talk struct {
 
 	trails map[uint64]*trail // live locations, by seq
 
+	law   law
 	later later
 	pair  pair
 	page  page
@@ -100,7 +101,7 @@ func (o *oracle) talk(ref entity.Ref) *talk {
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
 			read: map[string]uint64{}, came: map[string]uint64{}, numbers: map[string]uint32{}, hides: map[string]int{},
 			thoughts: map[uint64]map[string]thought{}, pins: map[uint64]uint64{}, copies: map[uint64]original{},
-			later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
+			law: newLaw(), later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
 		}
 		o.conversations[ref] = t
 	}
@@ -164,7 +165,7 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.GroupChanged:
 		t.hidden = b.HistoryHidden
 	case *pb.MemberJoined:
-		o.returned(t, t.roles[e.By] >= pb.Role_ADMIN, b.UserId)
+		o.returned(t, t.mayBan(e.By), b.UserId)
 		t.join(b.UserId, e.Seq)
 	case *pb.MembersJoined:
 		o.returned(t, false, b.UserIds...)
@@ -211,6 +212,7 @@ func (t *talk) join(user string, seq uint64) {
 func (t *talk) leave(user string, seq uint64) {
 	all := t.members[user]
 	all[len(all)-1].through = seq
+	t.law.lapse(user)
 }
 
 // audience returns the numbers of those who are members at the time of an event or leave with
@@ -371,8 +373,10 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
+	case *pb.AdminLogResponse:
+		problem = o.talk(c.To).wrongLog(o.w.core.Now(), reply.Acts...)
 	}
-	if text := o.gone(res.Reply); text != "" && problem == "" {
+	if text := o.gone(res.Reply); text != "" && problem == "" && c.Method.Name != "Groups.AdminLog" {
 		problem = fmt.Sprintf("it contains %q, which nobody may read any more", text)
 	}
 	if problem != "" {

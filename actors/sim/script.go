@@ -440,6 +440,9 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 		s.names["$"+name.Vals[0]] = strconv.FormatUint(r.GetConversationId(), 10)
 		s.print.conversations[r.GetConversationId()] = "$" + name.Vals[0]
 	}
+	if made, is := reply.(*pb.CreateInviteLinkResponse); is {
+		reply = made.Link
+	}
 	if r, has := reply.(interface{ GetToken() string }); ok && has {
 		s.names["$"+name.Vals[0]] = r.GetToken()
 		s.print.tokens[r.GetToken()] = "$" + name.Vals[0]

@@ -215,7 +215,7 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	// The message that it replies to may have been deleted.
 	replies := t.later.leaving[i].what.Reply.GetSeq() != 0
 	t.later.leaving = slices.Delete(t.later.leaving, i, i+1)
-	may := t.present(user) && t.roles[user] >= t.later.speaks
+	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
@@ -436,6 +436,14 @@ func (d *driver) findGone() {
 	readable := d.w.check.oracle.words()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
+		if table, _ := d.w.reg.TableOf([]byte(key)); table == "AdminLogRow" {
+			row := &pb.AdminLogRow{}
+			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
+			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(d.w.core.Now(), row.Act); problem != "" {
+				d.w.fail("at rest: %s", problem)
+			}
+			continue
+		}
 		for _, text := range word.FindAll(durable.rows[key], -1) {
 			if !readable[string(text)] {
 				d.w.fail("at rest: row %x contains %q, which nobody may read any more", key, text)

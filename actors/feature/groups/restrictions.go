@@ -82,11 +82,12 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 	if ban, _ := conversation.Bans.Get(tx, key); ended(tx, ban.GetUntil()) {
 		conversation.Bans.Delete(tx, key)
 	}
+	if conversation.Of(tx).GetDissolvedAt() != 0 {
+		return &pb.SanctionEndsResponse{}, nil
+	}
 	if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); ended(tx, m.GetRestriction().GetUntil()) {
 		conversation.EditMember(tx, m.UserId, func(m *pb.Member) { m.Restriction = nil })
-		if m, here := conversation.Member(tx, m.UserId); here {
-			conversation.TellRights(tx, m)
-		}
+		conversation.TellRights(tx, m)
 	}
 	timeSanctions(tx, key)
 	return &pb.SanctionEndsResponse{}, nil

@@ -1,4 +1,4 @@
-// Lists that come in pages: the next one when the end of what is there comes into view.
+// Lists that come in pages: the first at once, the next when the end of what is there comes into view.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -15,15 +15,17 @@ export function usePages<T>(ask: (cursor: string) => Promise<Page<T>>, add: (the
     const next = cursor.value;
     if (next === undefined || !open.value) return;
     let asked = false;
-    const watch = new IntersectionObserver(async ([last]) => {
-      if (!last?.isIntersecting || asked) return;
+    const more = async () => {
+      if (asked) return;
       asked = true;
       try {
         const page = await ask(next);
         items.value = add(items.value ?? [], page.items);
         cursor.value = page.cursor || undefined;
       } catch { asked = false; } // Scrolling back to here asks again, and so does the next connection.
-    });
+    };
+    const watch = new IntersectionObserver(([last]) => { if (last?.isIntersecting) void more(); });
+    if (!next) void more();
     watch.observe(end.current!);
     return () => watch.disconnect();
   }, [cursor.value, open.value]);

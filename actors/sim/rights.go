@@ -1,0 +1,252 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/pb"
+)
+
+// The oracle learns custom roles, restrictions and the ends of bans from durable calls. It checks that nobody sends
+// against them, and that the admin log has only the texts that it may keep.
+
+// A law is what was allowed and denied in a conversation, beyond ranks.
+type law struct {
+	roles        map[uint32]*pb.CustomRole
+	held         map[string]map[uint32]bool // by user id and role; false: they have left since, so only its denials count
+	restrictions map[string]*pb.Restriction // by user id
+	bannedUntil  map[string]int64           // by user id; 0: for ever
+	withheld     []pb.Right_Kind
+	tribe        bool
+	link         string          // the token of the latest link
+	originals    map[string]bool // texts that the admin log may have
+}
+
+func newLaw() law {
+	return law{
+		roles: map[uint32]*pb.CustomRole{}, held: map[string]map[uint32]bool{}, restrictions: map[string]*pb.Restriction{},
+		bannedUntil: map[string]int64{}, originals: map[string]bool{},
+	}
+}
+
+// ruled returns a function that checks a Step against the law, and learns from it. It runs before all others.
+func (o *oracle) ruled(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
+	if ref.Kind != pb.Kind_CONVERSATION {
+		return func() {}
+	}
+	c := talked(ref, j, out)
+	var sent []*pb.Content
+	for _, e := range out.Events {
+		if message, ok := e.Body.(*pb.MessageSent); ok {
+			sent = append(sent, message.Content)
+		}
+	}
+	return func() {
+		t := o.conversations[ref]
+		if t == nil && c == nil {
+			return
+		}
+		t = o.talk(ref)
+		if t.passes(now.UnixMilli()); c == nil {
+			return
+		}
+		if edit, ok := c.Req.(*pb.EditRequest); ok {
+			sent = append(sent, edit.Content)
+		}
+		for _, content := range sent {
+			if t.group && len(out.Events) > 0 && !t.mayWrite(c.Caller.User, content) {
+				o.w.fail("%s: %s has sent %v, although they may not; their restriction is %v", ref, c.Caller.User, content, t.law.restrictions[c.Caller.User])
+			}
+		}
+		t.decreed(c, out.Reply, now)
+	}
+}
+
+// passes ends the sanctions whose time is over.
+func (t *talk) passes(now int64) {
+	maps.DeleteFunc(t.law.restrictions, func(_ string, r *pb.Restriction) bool { return r.Until != 0 && r.Until <= now })
+	maps.DeleteFunc(t.banned, func(user string, _ bool) bool { return t.law.bannedUntil[user] != 0 && t.law.bannedUntil[user] <= now })
+}
+
+func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
+	l := &t.law
+	end := func(until int64) int64 {
+		if left := until - now.UnixMilli(); left < 30_000 || left > 366*86_400_000 {
+			return 0
+		}
+		return until
+	}
+	switch req := c.Req.(type) {
+	case *pb.CreateCustomRoleRequest:
+		l.roles[reply.(*pb.CreateCustomRoleResponse).RoleId] = &pb.CustomRole{Allows: req.Allows, Denies: req.Denies}
+	case *pb.ChangeCustomRoleRequest:
+		l.roles[req.RoleId] = &pb.CustomRole{Allows: req.Allows, Denies: req.Denies}
+	case *pb.DeleteCustomRoleRequest:
+		delete(l.roles, req.RoleId)
+	case *pb.AssignRolesRequest:
+		if l.held[req.UserId] == nil {
+			l.held[req.UserId] = map[uint32]bool{}
+		}
+		for _, id := range req.Give {
+			l.held[req.UserId][id] = true
+		}
+		for _, id := range req.Take {
+			delete(l.held[req.UserId], id)
+		}
+	case *pb.RestrictMemberRequest:
+		l.restrictions[req.UserId] = &pb.Restriction{Denies: req.Denies, Until: end(req.Until)}
+	case *pb.RemoveRequest:
+		l.bannedUntil[req.UserId] = end(req.Until)
+	case *pb.CreateInviteLinkRequest:
+		l.link = reply.(*pb.CreateInviteLinkResponse).Link.Token
+	case *pb.CreateTribeRequest:
+		l.tribe = true
+	case *pb.CreateGroupRequest:
+		l.withheld = req.Permissions.GetWithheld()
+	case *pb.ChangeGroupRequest:
+		if req.WithholdNothing || len(req.Permissions.GetWithheld()) > 0 {
+			l.withheld = req.Permissions.GetWithheld()
+		}
+	case *pb.EditRequest:
+		t.keepsOriginal(req.Seq, req.Content)
+	case *pb.RevokeRequest:
+		t.keepsOriginal(req.Seq, nil)
+	}
+}
+
+// keepsOriginal notes the texts of a message that is edited or revoked, if the admin log may keep them.
+func (t *talk) keepsOriginal(seq uint64, after *pb.Content) {
+	_, copied := t.copies[seq]
+	if !t.group || !t.large && !t.channel && !t.law.tribe || copied || t.later.ends[seq].kept != 0 || t.said[seq] == nil {
+		return
+	}
+	raw, _ := proto.Marshal(&pb.AdminAct{Before: t.said[seq].content, After: after}) // It was marshalled before.
+	for _, text := range word.FindAllString(string(raw), -1) {
+		t.law.originals[text] = true
+	}
+}
+
+// lapse keeps only the denials of somebody who leaves.
+func (l *law) lapse(user string) {
+	for id := range l.held[user] {
+		if l.held[user][id] = false; len(l.roles[id].GetDenies()) == 0 {
+			delete(l.held[user], id)
+		}
+	}
+}
+
+// can reports whether a user has a right. usually says whether their rank gives it to them.
+func (t *talk) can(user string, right pb.Right_Kind, usually bool) bool {
+	denied := slices.Contains(t.law.restrictions[user].GetDenies(), right)
+	for id, whole := range t.law.held[user] {
+		denied = denied || slices.Contains(t.law.roles[id].GetDenies(), right)
+		usually = usually || whole && (!t.channel || t.roles[user] >= pb.Role_ADMIN) && slices.Contains(t.law.roles[id].GetAllows(), right)
+	}
+	return t.present(user) && usually && (!denied || t.roles[user] == pb.Role_OWNER)
+}
+
+func (t *talk) mayWrite(user string, content *pb.Content) bool {
+	pictures := t.roles[user] >= pb.Role_ADMIN || !slices.Contains(t.law.withheld, pb.Right_SEND_PICTURES)
+	return t.can(user, pb.Right_SEND, t.roles[user] >= t.later.speaks) && (content.GetImage() == nil || t.can(user, pb.Right_SEND_PICTURES, pictures))
+}
+
+func (t *talk) mayBan(user string) bool {
+	return t.can(user, pb.Right_BAN, t.roles[user] >= pb.Role_ADMIN)
+}
+
+// wrongLog describes what the admin log of a conversation must not have, or returns "".
+func (t *talk) wrongLog(now time.Time, acts ...*pb.AdminAct) string {
+	for _, act := range acts {
+		if now.Sub(time.UnixMilli(act.At)) > 48*time.Hour+5*time.Minute {
+			return fmt.Sprintf("the admin log has an entry that is too old: %v", act)
+		}
+		raw, _ := proto.Marshal(act) // It was marshalled before.
+		for _, text := range word.FindAllString(string(raw), -1) {
+			if !t.law.originals[text] {
+				return fmt.Sprintf("the admin log has %q, which it must not keep", text)
+			}
+		}
+	}
+	return ""
+}
+
+// police plans that an owner restricts somebody or gives them a role, and that they try to write all the same.
+func (d *driver) police() {
+	owner, id, ok := d.reign()
+	if !ok {
+		return
+	}
+	whom := d.pick(slices.DeleteFunc(slices.Clone(people), func(user string) bool { return user == owner })...)
+	until := d.w.core.Now().Add(time.Duration(d.w.rng.IntN(3)) * 40 * time.Second).UnixMilli()
+	rights := []pb.Right_Kind{[]pb.Right_Kind{pb.Right_SEND, pb.Right_SEND, pb.Right_SEND_PICTURES, pb.Right_BAN}[d.w.rng.IntN(4)]}
+	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
+	d.pause()
+	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+	d.plan(whom, "Groups.SetAttributes", &pb.SetMemberAttributesRequest{ConversationId: id, UserId: whom, Attributes: []*pb.MemberAttribute{{Key: "a", Value: "b"}}})
+	d.pause()
+	switch d.w.rng.IntN(4) {
+	case 0:
+		role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: d.pick("a", "b", "c"), Denies: rights}
+		if d.one(2) {
+			role.Allows, role.Denies = rights, nil
+		}
+		d.plan(owner, "Groups.CreateRole", role)
+		d.plan(owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: id, UserId: whom, Give: []uint32{1 + d.w.rng.Uint32N(2)}})
+		if d.one(3) {
+			d.plan(owner, "Groups.ChangeRole", &pb.ChangeCustomRoleRequest{ConversationId: id, RoleId: 1, Name: "d", Denies: role.Allows})
+		} else if d.one(3) {
+			d.plan(owner, "Groups.DeleteRole", &pb.DeleteCustomRoleRequest{ConversationId: id, RoleId: 1})
+		}
+	case 1:
+		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: whom, Until: until, DeleteMessages: d.one(2)})
+	default:
+		d.plan(owner, "Groups.Restrict", &pb.RestrictMemberRequest{ConversationId: id, UserId: whom, Denies: rights, Until: until})
+	}
+	d.pause()
+	d.plan(whom, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
+	d.plan(whom, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
+	d.pause()
+	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+	d.pause()
+	d.plan(whom, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
+	d.plan(owner, "Groups.AdminLog", &pb.AdminLogRequest{ConversationId: id})
+}
+
+// knock plans that those who are outside try the latest link of a conversation, and ask to join it.
+func (d *driver) knock() {
+	owner, id, ok := d.reign()
+	if !ok {
+		return
+	}
+	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_BY_REQUEST})
+	d.pause()
+	for _, user := range slices.DeleteFunc(d.shuffled(), d.talk.present) {
+		d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id, Link: d.talk.law.link})
+		d.plan(user, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: id, Text: "please"})
+		if d.pause(); d.one(3) {
+			d.plan(user, "Groups.WithdrawRequest", &pb.WithdrawJoinRequestRequest{ConversationId: id})
+		}
+		d.plan(owner, "Groups.Decide", &pb.DecideJoinRequestRequest{ConversationId: id, UserId: user, Approve: !d.one(3)})
+	}
+	d.plan(owner, "Groups.CreateLink", &pb.CreateInviteLinkRequest{ConversationId: id, MaxUses: d.w.rng.Uint32N(2)})
+	if d.one(3) {
+		d.plan(owner, "Groups.RevokeLink", &pb.RevokeInviteLinkRequest{ConversationId: id, LinkId: 1})
+	}
+}
+
+// reign chooses a conversation that has an owner.
+func (d *driver) reign() (owner string, id uint64, ok bool) {
+	all := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group })
+	if len(all) == 0 {
+		return "", 0, false
+	}
+	d.talk = all[d.w.rng.IntN(len(all))]
+	i := slices.IndexFunc(people, func(user string) bool { return d.talk.present(user) && d.talk.roles[user] == pb.Role_OWNER })
+	return people[max(0, i)], d.talk.ref.ID, i >= 0
+}
