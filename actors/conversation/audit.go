@@ -166,14 +166,14 @@ func PurgeAdminLog(tx *entity.Tx) {
 		if looked++; looked < actsAtOnce && overdue(tx, row.Act) {
 			continue
 		}
-		next := time.UnixMilli(row.Act.At).Add(adminLogLife + purgeSlack)
-		if overdue(tx, row.Act) {
-			next = tx.Now()
-		}
 		if looked > 1 {
 			adminLog.DeleteRange(tx, pb.AdminLogRowKey{}, key)
 		}
-		tx.TellAtUnsigned(nil, next, &pb.PurgeAdminLogRequest{})
+		if overdue(tx, row.Act) {
+			tx.Continue(&pb.PurgeAdminLogRequest{})
+		} else {
+			tx.TellAtUnsigned(nil, time.UnixMilli(row.Act.At).Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+		}
 		return
 	}
 	ClearAdminLog(tx)

@@ -94,7 +94,7 @@ func TestRightsOverContentHoldForPostsAndComments(t *testing.T) {
 	ann, bob := s.signUp("ann"), s.signUp("bob")
 	tribe := s.openTribe(ann)
 	s.enter(bob, tribe)
-	thread := do[*pb.OpenCommentsResponse](s, bob, "Comments.Open", &pb.OpenCommentsRequest{ConversationId: tribe, Seq: s.send(ann, tribe, "a post")}).ThreadId
+	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.send(ann, tribe, "a post")}).ConversationId
 	s.restrict(ann, tribe, bob, pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS)
 	for content, to := range map[string]uint64{
 		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,

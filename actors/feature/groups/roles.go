@@ -245,11 +245,11 @@ func existing(info *pb.Conversation, ids []uint32) (rest []uint32) {
 	return rest
 }
 
-// notOver is the error for somebody who does not outrank another. act completes "you cannot … yourself".
+// notOver is the error for somebody who does not outrank another. act completes "only the owner can … an admin".
 func notOver(me, them *pb.Member, act string) error {
 	switch {
 	case me.Number == them.Number:
-		return entity.Errorf(entity.Denied, "you cannot %s yourself", act)
+		return entity.Errorf(entity.Denied, "you cannot do this to yourself")
 	case them.Role == pb.Role_OWNER:
 		return entity.Errorf(entity.Denied, "nobody can %s the owner", act)
 	case them.Role == pb.Role_ADMIN:
