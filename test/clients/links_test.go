@@ -1,0 +1,40 @@
+package clients
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+// A Step that asks another entity runs again, so no join can count on a seat that it has seen before its question.
+func TestAThousandAtOnceGetOnlyTheLastSeatOfALink(t *testing.T) {
+	t.Parallel()
+	s := everybody.node(t)
+	names := []string{"owner"}
+	for i := range 1000 {
+		names = append(names, fmt.Sprint("guest", i))
+	}
+	all := s.people(plain, names...)
+	owner := all[0]
+	tribe := owner.post(t, "Tribes.Create", object{"request_id": "found", "name": "The " + owner.id}).number(t, "conversation_id")
+	made := owner.post(t, "Groups.CreateLink", object{"conversation_id": tribe, "max_uses": 1})
+	join := object{"conversation_id": tribe, "link": made["link"].(map[string]any)["token"]}
+	var wg sync.WaitGroup
+	var in atomic.Int32
+	begin := make(chan struct{})
+	for _, guest := range all[1:] {
+		token := guest.token(t, "phone")
+		wg.Go(func() {
+			<-begin
+			if _, err := s.post(token, "Groups.Join", join, asJSON); err == nil {
+				in.Add(1)
+			}
+		})
+	}
+	close(begin)
+	wg.Wait()
+	if members := owner.post(t, "Groups.Get", object{"conversation_id": tribe}).number(t, "members"); in.Load() != 1 || members != 2 {
+		t.Errorf("%d were let in and the tribe has %d members, want 1 and 2", in.Load(), members)
+	}
+}
