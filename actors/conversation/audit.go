@@ -123,7 +123,9 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
-		act.By = Name(v, row.By)
+		if act.By = Name(v, row.By); act.What == pb.AdminAct_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
+			act.By = act.UserId // They may have had no number yet.
+		}
 		if !overdue(v, act) && wanted(act) && witnessed(reach, reader, row) {
 			if OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) { // The policy has changed, or the author their mind.
 				act.Before, act.After = nil, nil

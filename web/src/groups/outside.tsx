@@ -9,7 +9,11 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { gist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
+<<<<<<< HEAD
+import { go, toChat } from '../route.ts';
+=======
 import { go, route, toTribe } from '../route.ts';
+>>>>>>> origin/main
 import type { Dialog } from '../store/dialog.ts';
 import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
@@ -34,6 +38,10 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
     refused.value = '';
     if (open.value) ask();
   }, [conversation_id, link, open.value, parted.value]);
+  useEffect(() => { // It may be a room, which also says so to those who may not enter.
+    const toRoom = () => { if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room')); };
+    if (refused.value === 'not_found') call('Rooms.Get', { conversation_id }).then(toRoom, (no: Refused) => { if (no.code === 'denied') toRoom(); });
+  }, [refused.value]);
   const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
   const was = parted.value.get(conversation_id);
   useEffect(() => { if (was?.unsaid) go('#/'); }, [was]); // A request that was declined or blocked, or a page.
@@ -73,14 +81,17 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
 }
 
 /** Ask is the way in where a moderator decides. */
-function Ask({ group: { conversation_id = 0, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
+function Ask({ group: { conversation_id = 0, type, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
   const text = useSignal('');
+  const question = useSignal('');
+  useEffect(() => { if (type === 'TRIBE') call('Tribes.Get', { conversation_id, link }).then((r) => { question.value = r.question ?? ''; }, () => {}); }, [conversation_id, link]);
   const send = (e: Event) => {
     e.preventDefault();
     (requested ? post('Groups.WithdrawRequest', { conversation_id }) : post('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })).then(done, done);
   };
   return (
     <form class="asks" onSubmit={send}>
+      {question.value && !requested && <p dir="auto">{question.value}</p>}
       {requested ? <p class="small soft" role="status">{say.requested}</p>
         : <label class="field tall"><textarea rows={3} maxLength={500} placeholder={say.fewWords} aria-label={say.fewWords} dir="auto" value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>}
       <p class="both"><button class={`button${requested ? '' : ' main'}`} disabled={!open.value}>{requested ? say.withdraw : say.askToJoin}</button></p>

@@ -88,10 +88,11 @@ export const ru: Words = {
   on: 'Включено',
   off: 'Выключено',
   hows: { ADDED: 'Добавление', OPEN: 'Свободный вход', INVITATION: 'По приглашению', LINK: 'По ссылке', APPROVED: 'По заявке' },
-  joinRules: { INVITED: 'По приглашению', OPEN: 'Свободный вход', BY_REQUEST: 'По заявке' },
+  values: { INVITED: 'По приглашению', OPEN: 'Свободный вход', BY_REQUEST: 'По заявке', HIDDEN: 'Скрытое', LISTED: 'Видно в списках', PUBLIC: 'Открытое' },
   settings: {
     name: 'Название', announcement: 'Объявление', history_hidden: 'Старые сообщения скрыты', join_rule: 'Вступление', withheld: 'Недоступно участникам',
     protected: 'Защита', signatures: 'Подписи', auto_delete_seconds: 'Автоудаление',
+    description: 'Описание', rules: 'Правила', question: 'Вопрос', tags: 'Теги', home: 'Район', cover: 'Обложка', visibility: 'Видимость',
   },
   lifted: (by, who) => `${by} снимает ограничения: ${who}`,
   acts: {

@@ -117,6 +117,7 @@ export const en = {
   nobodyKnown: 'Find somebody by their username.',
   openLink: 'Open this link',
   writeTo: (name: string) => `Write to ${name}`,
+  room: 'Room',
   groupOrChannel: 'Group or channel',
   group: 'Group',
   channel: 'Channel',

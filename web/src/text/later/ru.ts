@@ -107,6 +107,7 @@ export const ru: Later = {
   nobodyKnown: 'Найдите кого-нибудь по имени пользователя.',
   openLink: 'Открыть эту ссылку',
   writeTo: (name) => `Написать: ${name}`,
+  room: 'Комната',
   groupOrChannel: 'Группа или канал',
   group: 'Группа',
   channel: 'Канал',
