@@ -66,7 +66,7 @@ func (d *driver) next() *entity.Call {
 		{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}, {400, d.rename}, {200, d.spurn},
 		{120, d.cross}, {4, d.greet}, {200, d.relabel},
 		{100, d.stroll}, {50, d.settleDown}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
-		{150, d.host}, {150, d.police}, {200, d.knock}, {80, d.setOut}, {1, d.walkOn},
+		{150, d.host}, {50, d.police}, {120, d.knock}, {80, d.setOut}, {1, d.walkOn},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()

@@ -23,6 +23,7 @@ type law struct {
 	restrictions map[string]*pb.Restriction // by user id
 	bannedUntil  map[string]int64           // by user id; 0: for ever
 	withheld     []pb.Right_Kind
+	lastRole     uint32
 	tribe        bool
 	link         string          // the token of the latest link
 	originals    map[string]bool // texts that the admin log may have
@@ -84,7 +85,8 @@ func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
 	}
 	switch req := c.Req.(type) {
 	case *pb.CreateCustomRoleRequest:
-		l.roles[reply.(*pb.CreateCustomRoleResponse).RoleId] = &pb.CustomRole{Allows: req.Allows, Denies: req.Denies}
+		l.lastRole = reply.(*pb.CreateCustomRoleResponse).RoleId
+		l.roles[l.lastRole] = &pb.CustomRole{Allows: req.Allows, Denies: req.Denies}
 	case *pb.ChangeCustomRoleRequest:
 		l.roles[req.RoleId] = &pb.CustomRole{Allows: req.Allows, Denies: req.Denies}
 	case *pb.DeleteCustomRoleRequest:
@@ -183,30 +185,20 @@ func (d *driver) police() {
 		return
 	}
 	whom := d.pick(slices.DeleteFunc(slices.Clone(people), func(user string) bool { return user == owner })...)
-	until := d.w.core.Now().Add(time.Duration(d.w.rng.IntN(3)) * 40 * time.Second).UnixMilli()
+	until := d.w.core.Now().Add(time.Duration(d.w.rng.IntN(2)) * 40 * time.Second).UnixMilli()
 	rights := []pb.Right_Kind{[]pb.Right_Kind{pb.Right_SEND, pb.Right_SEND, pb.Right_SEND_PICTURES, pb.Right_BAN}[d.w.rng.IntN(4)]}
 	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
 	d.pause()
 	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 	d.plan(whom, "Groups.SetAttributes", &pb.SetMemberAttributesRequest{ConversationId: id, UserId: whom, Attributes: []*pb.MemberAttribute{{Key: "a", Value: "b"}}})
 	d.pause()
-	switch d.w.rng.IntN(4) {
-	case 0:
-		role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: d.pick("a", "b", "c"), Denies: rights}
-		if d.one(2) {
-			role.Allows, role.Denies = rights, nil
-		}
-		d.plan(owner, "Groups.CreateRole", role)
-		d.plan(owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: id, UserId: whom, Give: []uint32{1 + d.w.rng.Uint32N(2)}})
-		if d.one(3) {
-			d.plan(owner, "Groups.ChangeRole", &pb.ChangeCustomRoleRequest{ConversationId: id, RoleId: 1, Name: "d", Denies: role.Allows})
-		} else if d.one(3) {
-			d.plan(owner, "Groups.DeleteRole", &pb.DeleteCustomRoleRequest{ConversationId: id, RoleId: 1})
-		}
-	case 1:
+	if d.one(2) {
+		d.appoint(owner, whom, rights)
+	}
+	if d.one(4) {
 		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: whom, Until: until, DeleteMessages: d.one(2)})
-	default:
-		d.plan(owner, "Groups.Restrict", &pb.RestrictMemberRequest{ConversationId: id, UserId: whom, Denies: rights, Until: until})
+	} else if !d.one(4) {
+		d.plan(owner, "Groups.Restrict", &pb.RestrictMemberRequest{ConversationId: id, UserId: whom, Denies: []pb.Right_Kind{pb.Right_SEND}, Until: until})
 	}
 	d.pause()
 	d.plan(whom, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
@@ -216,6 +208,24 @@ func (d *driver) police() {
 	d.pause()
 	d.plan(whom, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
 	d.plan(owner, "Groups.AdminLog", &pb.AdminLogRequest{ConversationId: id})
+}
+
+// appoint plans that somebody gets a new role, which may then be changed or deleted.
+func (d *driver) appoint(owner, whom string, rights []pb.Right_Kind) {
+	id, next := d.talk.ref.ID, d.talk.law.lastRole+1
+	role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: fmt.Sprint("role ", next), Denies: rights}
+	if d.one(3) {
+		role.Allows, role.Denies = rights, nil
+	}
+	d.plan(owner, "Groups.CreateRole", role)
+	d.pause()
+	d.plan(owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: id, UserId: whom, Give: []uint32{next}})
+	d.plan(owner, "Groups.SetTitle", &pb.SetMemberTitleRequest{ConversationId: id, UserId: whom, Title: "tenor"})
+	if d.one(3) {
+		d.plan(owner, "Groups.ChangeRole", &pb.ChangeCustomRoleRequest{ConversationId: id, RoleId: next, Name: role.Name, Denies: role.Allows})
+	} else if d.one(3) {
+		d.plan(owner, "Groups.DeleteRole", &pb.DeleteCustomRoleRequest{ConversationId: id, RoleId: next})
+	}
 }
 
 // knock plans that those who are outside try the latest link of a conversation, and ask to join it.
