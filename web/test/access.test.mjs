@@ -103,8 +103,12 @@ async function busyDay(world, ann) {
   const cat = await world.reader('Cat');
   const closed = await world.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });
+  const { conversation_id: tribe } = await ann.call('Tribes.Create', { request_id: 't', name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' });
+  const posted = await ann.says(tribe, 'Who comes along?');
+  await ann.says((await ann.call('Comments.Open', { conversation_id: tribe, seq: posted })).conversation_id, 'I do');
+  const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen'];
   const settings = ['', '/profile', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
-  return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...settings.map((s) => `#/settings${s}`)];
+  return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...tribes, ...settings.map((s) => `#/settings${s}`)];
 }
 
 story('one writes, edits and answers by keyboard alone', async (world) => {

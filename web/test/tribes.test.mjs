@@ -103,10 +103,10 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   await bob.sees('High water at nine');
 
   for (const p of [ann, bob]) await goes(p, link);
-  await post(ann, 'Nineteen').getByRole('button', { name: 'Like, 0' }).waitFor();
   await post(cat, 'Nineteen').getByRole('button', { name: 'Like, 0' }).click();
-  await post(ann, 'Nineteen').getByRole('button', { name: 'Like, 1' }).waitFor();
+  await until(1, async () => (await ann.call('Posts.List', { conversation_id })).posts[0].likes);
   for (const p of [ann, bob, cat]) await opens(p, 'Nineteen');
+  await button(ann, 'Like, 1').waitFor();
   await comments(cat, 'The light in the caves was wonderful!');
   await comment(bob, 'wonderful').getByRole('button', { name: 'Reply' }).click();
   await comments(bob, 'You would know, you held everybody up for an hour');
@@ -242,7 +242,18 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await bob.page.keyboard.press('Escape');
   const back = post(bob, 'Film 1.').getByRole('link', { name: '1 comment', exact: true });
   await until(true, () => back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight));
-  await chooses(bob, post(bob, 'Film 1.'), 'Block Cat');
+
+  // A thread is busy above 300 comments a minute, and these may fall into two.
+  const { posts: [{ seq }] } = await cat.call('Posts.List', { conversation_id, limit: 1 });
+  const thread = (await cat.call('Comments.Open', { conversation_id, seq })).conversation_id;
+  await Promise.all(Array.from({ length: 604 }, (_, i) => cat.says(thread, `Remark ${i}`)));
+  await opens(bob, 'Film 24.');
+  await button(bob, 'More comments').waitFor();
+  await until(true, async () => { await cat.says(thread, 'The last word'); return await button(bob, /^\d+ new comments?$/).isVisible(); }); // Until he has subscribed.
+  await button(bob, /^\d+ new comments?$/).click();
+  await comment(bob, 'The last word').first().waitFor();
+  await bob.page.keyboard.press('Escape');
+  await chooses(bob, post(bob, 'Film 24.'), 'Block Cat');
   await button(bob, 'Block').click();
   await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
 });

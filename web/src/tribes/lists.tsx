@@ -25,7 +25,7 @@ export function OwnList({ list }: { list: List }) {
   const Shown = { activity: Activity, favourites: Favourites, seen: Seen }[list];
   return (
     <section class="talk opened" aria-label={say.lists[list]}>
-      <header class="bar"><a class="icon up" href={toTribe()} aria-label={t.back}><Icon name="back" /></a><h2 class="who cut grow">{say.lists[list]}</h2></header>
+      <header class="bar"><a class="icon up" href={toTribe()} aria-label={t.back}><Icon name="back" /></a><h1 class="who"><span class="cut">{say.lists[list]}</span></h1></header>
       <div class="scroll"><div class="wall"><div class="stack"><Shown /></div></div></div>
     </section>
   );
@@ -50,7 +50,7 @@ function Activity() {
         <Line key={keyOf(n)} of={n} at={n.at!} title={say.why[n.why ?? 'COMMENTED']}>{n.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>}</Line>
       ))}</ul>}
       {more}
-      {Boolean(removed?.length) && <><h3>{say.removedTitle}</h3><ul class="card rows lines">{removed!.map((n, i) => (
+      {Boolean(removed?.length) && <><h2>{say.removedTitle}</h2><ul class="card rows lines">{removed!.map((n, i) => (
         <li key={i}><span class="grow"><b class="cut" dir="auto">{[say.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}</b><span class="small soft prosaic">{n.reason}</span></span><time class="small faint">{brief(n.at!)}</time></li>
       ))}</ul></>}
     </>

@@ -22,7 +22,7 @@ import type { Message } from '../store/log.ts';
 import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { brief, moment, number, t } from '../text/all.ts';
-import { shifts, useAsked, useHeard } from './asked.ts';
+import { shifts, useAsked } from './asked.ts';
 import { favourites, same } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
 import { say } from './words.ts';
@@ -30,7 +30,8 @@ import { say } from './words.ts';
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
   const [now, ask] = useAsked(async () => (await call('Posts.Get', { conversation_id, seq })).post!, (event) => {
-    const about = event.conversation === conversation_id && ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type);
+    const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
+    const about = event.conversation === conversation_id && (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
     return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
   }, listed);
   const was = useRef(listed);
@@ -39,10 +40,6 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
     else if (was.current) void ask(); // A pinned one stays on the screen when the list has dropped it.
     was.current = listed;
   }, [listed]);
-  useHeard((event) => {
-    if (event.type !== 'ReactionsNow' || event.conversation !== conversation_id || event.body.seq !== seq || !now.value) return;
-    now.value = { ...now.value, likes: event.body.counts?.find((c) => c.emoji === heart)?.count };
-  });
   return [now, ask] as const;
 }
 

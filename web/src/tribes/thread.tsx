@@ -72,7 +72,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
     <div class="layer one-post">
       <header class="bar">
         <a class="icon" ref={back} href={toWall(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
-        <h2 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h2>
+        <h1 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h1>
       </header>
       <div class="scroll"><div class="wall"><div class="stack">
         {item && <Post item={item} renew={renew} rights={rights}>
@@ -113,7 +113,7 @@ function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'r
   return (
     <section class="talking" aria-label={say.commentsTitle}>
       <header>
-        <h3 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h3>
+        <h2 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h2>
         {talk.total > 1 && <div class="tabs" role="group" aria-label={say.order}>{orders.map((o) => <button key={o} aria-pressed={o === order.value} onClick={() => { order.value = o; }}>{say.orders[o]}</button>)}</div>}
       </header>
       {told.value !== undefined && <p class="fresh" role="status"><button class="button main" onClick={() => void newest()}>{fresh > 0 ? say.newComments(fresh) : say.renewComments}</button></p>}
