@@ -105,6 +105,7 @@ export const zh: Later = {
   nobodyKnown: '通过用户名查找别人。',
   openLink: '打开此链接',
   writeTo: (name) => `给${name}发消息`,
+  room: '聊天室',
   groupOrChannel: '群组或频道',
   group: '群组',
   channel: '频道',
