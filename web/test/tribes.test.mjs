@@ -253,7 +253,17 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await button(bob, /^\d+ new comments?$/).click();
   await comment(bob, 'The last word').first().waitFor();
   await bob.page.keyboard.press('Escape');
-  await chooses(bob, post(bob, 'Film 24.'), 'Block Cat');
+
+  // A comment on a post that is deleted meanwhile is not lost.
+  await opens(bob, 'Film 24.');
+  await bob.page.getByRole('textbox').fill('Too late');
+  await bob.goesOffline();
+  await button(bob, 'Send').click();
+  await cat.call('Messages.Revoke', { conversation_id, seq });
+  bob.link.mend();
+  await button(bob.page.getByRole('article', { name: 'Not sent' }).filter({ hasText: 'Too late' }), 'Discard').click();
+  await bob.page.keyboard.press('Escape');
+  await chooses(bob, post(bob, 'Film 23.'), 'Block Cat');
   await button(bob, 'Block').click();
   await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
 });

@@ -57,6 +57,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     !mine && message.by && d.info?.type === 'GROUP' && moderates(d, 'BAN') && {
       icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
     },
+    !mine && d.info?.under && { icon: 'flag', name: t.report, act: async () => (await import('../tribes/actions.tsx')).report({ conversation_id: d.info!.under!, place_id: conversation, seq }) },
     { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
     revocable(d, message) && {
       icon: 'bin', name: t.deleteForAll, bad: true,

@@ -41,7 +41,7 @@ export function NewRoom() {
         {own.items.value?.length ? <>
           <h3>{say.yours}</h3>
           <ul class="rows people">{own.items.value.map(({ room: { conversation_id: id = 0, name = '' } = {}, people = 0 }) => (
-            <li key={id}><a href={toChat(id, 'room')} onClick={closeSheet}><Face id={id} name={name} size={36} square /><b class="grow cut" dir="auto">{name}</b><span class="small soft">{say.here(number(people))}</span></a></li>
+            <li key={id}><a href={toChat(id, 'room')} onClick={closeSheet}><Face id={id} name={name} size={36} shape="group" /><b class="grow cut" dir="auto">{name}</b><span class="small soft">{say.here(number(people))}</span></a></li>
           ))}</ul>
         </> : null}
         <div ref={own.end} />

@@ -37,7 +37,7 @@ export function Room({ conversation }: { conversation: number }) {
     <section class="talk rooms" aria-label={name}>
       <header class="bar">
         <span class="title grow">
-          <Face id={conversation} name={name} size={38} square />
+          <Face id={conversation} name={name} size={38} shape="group" />
           <span class="grow"><h1 class="who"><span class="cut" dir="auto">{name}</span></h1><p class="small soft cut">{inside.value ? say.here(number(about.people ?? 1)) : say.entering}</p></span>
         </span>
         <button class="icon" aria-label={say.who} title={say.who} onClick={() => openSheet(() => <Who visit={visit} />)}><Icon name="people" /></button>

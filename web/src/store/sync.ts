@@ -91,7 +91,7 @@ function happened(conversation: number, event: Event) {
 const touchesList = new Set<Event['type']>([
   'DialogJoined', 'DialogLeft', 'DialogChanged', 'MessagesHidden', 'Mentioned', 'MessageRevoked', 'MessagesExpired', 'GroupChanged',
   'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'MemberJoined', 'MembersJoined', 'MemberLeft', 'MemberRemoved', 'SubscriberLeft',
-  'GroupDissolved', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged', 'CustomRolesChanged',
+  'GroupDissolved', 'PostChanged', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged', 'CustomRolesChanged',
 ]);
 
 /** own is an event of the person's own log. */
@@ -193,6 +193,7 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   if (left) return forget(id);
   const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
   dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
+  if (item!.info?.type === 'TRIBE') return; // Its posts are asked for each time.
   const there = log(id);
   let now = reset || more ? empty : there.value;
   if (reset || more) now = { ...fromPage({ events }), before: true };
@@ -212,7 +213,7 @@ export function forget(conversation: number) {
 function settled(sent: Sending, reply: unknown) {
   const conversation = sent.request.conversation_id;
   const content = contentOf(sent);
-  if (!content || !conversation) return;
+  if (!content || !conversation || !dialogs.value.has(conversation) || dialogs.value.get(conversation)!.info?.type === 'TRIBE') return; // Comments and the posts of tribes are in no log here.
   const { seq, at } = reply as { seq: number; at: number };
   const { reply: to } = (sent as Sending<'Messages.Send'>).request;
   const there = log(conversation);

@@ -106,6 +106,7 @@ export const en = {
   messageMenu: 'What to do with this message',
   reply: 'Reply',
   edit: 'Edit',
+  report: 'Report',
   removeAuthor: 'Remove the author',
   deleteForMe: 'Delete for me',
   deleteForAll: 'Delete for everyone',

@@ -97,6 +97,7 @@ export const ru: Text = {
   messageMenu: 'Действия с сообщением',
   reply: 'Ответить',
   edit: 'Изменить',
+  report: 'Пожаловаться',
   removeAuthor: 'Удалить автора из группы',
   deleteForMe: 'Удалить у меня',
   deleteForAll: 'Удалить у всех',

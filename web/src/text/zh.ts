@@ -97,6 +97,7 @@ export const zh: Text = {
   messageMenu: '消息操作',
   reply: '回复',
   edit: '编辑',
+  report: '举报',
   removeAuthor: '移出发送者',
   deleteForMe: '仅为我删除',
   deleteForAll: '为所有人删除',

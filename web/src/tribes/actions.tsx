@@ -14,7 +14,8 @@ import type { Message } from '../store/log.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { favourites, same } from './own.ts';
+import { same } from './activity.ts';
+import { favourites } from './own.ts';
 import { later, type Rights } from './parts.tsx';
 import { authorOf, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
@@ -67,7 +68,7 @@ function copying({ content }: PostItem | CommentItem): Item | false {
 function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: string }, rights: Rights, what: Pick<SendReportRequest, 'place_id' | 'seq'>): (Item | false)[] {
   if (by === me.value) return [];
   return [
-    !page_of && { icon: 'flag', name: say.report, act: () => openSheet(() => <Report what={{ conversation_id, ...what }} />) },
+    !page_of && { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }) },
     Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => later(import('../people/ways.tsx'), (m) => m.askBlock(by!)) },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
@@ -99,6 +100,8 @@ export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq 
 
 type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
 
+export const report = (what: Omit<SendReportRequest, 'request_id'>) => openSheet(() => <Report what={what} />);
+
 function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
   const [reason, text] = [useSignal<Reason | undefined>(undefined), useSignal('')];
   const submit = (e: Event) => {
@@ -107,12 +110,12 @@ function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
     post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => { refusal.value = say.reported; }, quietly);
   };
   return (
-    <Sheet title={what.place_id ? say.reportComment : say.reportPost}>
+    <Sheet title={say.reportTitle}>
       <form class="form fixed reporting" onSubmit={submit}>
         <p class="small soft">{say.reportSays}</p>
         <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
         <label class="field tall"><textarea rows={2} maxLength={1024} dir="auto" placeholder={say.reportMore} aria-label={say.reportMore} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
-        <footer class="ends"><button class="button main" disabled={!reason.value}>{say.report}</button></footer>
+        <footer class="ends"><button class="button main" disabled={!reason.value}>{t.report}</button></footer>
       </form>
     </Sheet>
   );

@@ -11,13 +11,14 @@ import { Rows, Switch } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
 import { toTribe } from '../route.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { outbox, post, refusal, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { brief, t } from '../text/all.ts';
+import { activity } from './activity.ts';
 import { useAsked } from './asked.ts';
-import { activity, favourites, keyOf } from './own.ts';
+import { favourites, keyOf } from './own.ts';
 import { Nothing, toPost, TribeFace } from './parts.tsx';
-import { authorOf, Kept, usePost } from './post.tsx';
+import { authorOf, Kept, Stranded, usePost } from './post.tsx';
 import type { List } from './tribes.tsx';
 import { say } from './words.ts';
 
@@ -42,9 +43,11 @@ function useSome<T>(all: readonly T[]) {
 function Activity() {
   const [{ value: removed }] = useAsked(async () => (await call('Reports.Notices', {})).notices ?? [], (event) => event.type === 'ContentRemoved');
   const [some, more] = useSome(activity.value);
-  if (!some.length && !removed?.length) return <Nothing icon="bell" title={say.noActivity} says={say.noActivitySays} />;
+  const stranded = outbox.value.filter((s) => s.refused && !dialog(s.request.conversation_id!)) as Sending<'Messages.Send'>[];
+  if (!some.length && !removed?.length && !stranded.length) return <Nothing icon="bell" title={say.noActivity} says={say.noActivitySays} />;
   return (
     <>
+      <Stranded all={stranded} />
       {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Comments.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
       {some.length > 0 && <ul class="card rows lines">{some.map((n) => (
         <Line key={keyOf(n)} of={n} at={n.at!} title={say.why[n.why ?? 'COMMENTED']}>{n.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>}</Line>

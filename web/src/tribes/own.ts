@@ -1,8 +1,9 @@
-// What belongs to the person alone: their tribes, their favourites, and what has happened at their posts.
+// What belongs to the person alone: their tribes, their favourites, and what they have looked at.
 
 import { call } from '../api/link.ts';
-import type { Favourite, PostNotice, TribeCard } from '../api/types.gen.ts';
+import type { Favourite, TribeCard } from '../api/types.gen.ts';
 import { everyPage, mine } from '../store/mine.ts';
+import { same } from './activity.ts';
 
 /** cards have what the dialogs of tribes lack: their covers. */
 export const cards = mine<readonly TribeCard[]>({
@@ -10,20 +11,12 @@ export const cards = mine<readonly TribeCard[]>({
   ask: (from) => everyPage((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
 });
 
-interface Somewhere { conversation_id?: number; seq?: number }
-export const same = (a: Somewhere, b: Somewhere) => a.conversation_id === b.conversation_id && (a.seq ?? 0) === (b.seq ?? 0);
-export const keyOf = (p: Somewhere) => `${p.conversation_id} ${p.seq}`;
+export const keyOf = (p: Favourite) => `${p.conversation_id} ${p.seq}`;
 
 export const favourites = mine<readonly Favourite[]>({
   key: 'favourites', first: [], events: ['FavouritesChanged'],
   ask: async (from) => (await from('Favourites.List', {})).favourites ?? [],
   after: (there, { method, request }) => (method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !same(f, request))] : there),
-});
-
-export const activity = mine<readonly PostNotice[]>({
-  key: 'activity', first: [], events: ['ActivityChanged'],
-  ask: async (from) => (await from('Comments.Activity', {})).notices ?? [],
-  after: (there, { method, request }) => (method === 'Comments.MarkSeen' ? there.map((n) => (!request.seq || same(n, request) ? { ...n, unread: false } : n)) : there),
 });
 
 /** browsed records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */

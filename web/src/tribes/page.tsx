@@ -34,7 +34,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
   const rights = !d ? [] : of === me.value ? owners : followers;
   useFollowed([of], undefined);
   useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
-  const who = <><PersonFace id={of} size={38} /><span class="grow"><h1 class="who"><span class="cut" dir="auto">{name}</span><Mark of={person(of)} /></h1><p class="small soft cut">{d ? howMany(d) : say.publicPosts}</p></span></>;
+  const who = <><PersonFace id={of} size={38} /><span class="grow"><h1 class="who"><span class="cut" dir="auto">{name}</span><Mark of={person(of)} /></h1><p class="small soft cut">{!d ? say.publicPosts : of === me.value || person(of).followers ? howMany(d) : say.posts}</p></span></>;
   return (
     <section class="talk opened" aria-label={name}>
       <Layers conversation={conversation} seq={seq} rights={rights}>

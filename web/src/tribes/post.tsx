@@ -22,8 +22,9 @@ import type { Message } from '../store/log.ts';
 import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { brief, moment, number, t } from '../text/all.ts';
+import { same } from './activity.ts';
 import { shifts, useAsked } from './asked.ts';
-import { favourites, same } from './own.ts';
+import { favourites } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
 import { say } from './words.ts';
 
@@ -201,6 +202,11 @@ export function Unsent({ sending, page }: { sending: Sending<'Messages.Send'>; p
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
   return <article class="card posted waits" aria-label={t.sending}><Author item={item} /><Body item={item} sending={sending} /><Fate sending={sending} /></article>;
 }
+
+/** Stranded is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
+export const Stranded = ({ all }: { all: readonly Sending<'Messages.Send'>[] }) => <>{all.filter((s) => s.refused).map((s) => (
+  <article key={s.id} class="card posted" aria-label={t.wasNotSent}><p class="prosaic">{textOf(s.request.content).text || gist(s.request)}</p><Fate sending={s} /></article>
+))}</>;
 
 /** Fate says how something stands that is on its way, and what can be done about it. */
 export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {

@@ -13,11 +13,12 @@ import { overhear } from '../store/sync.ts';
 import { translated } from '../text/refusals.ts';
 import { brief, language, moment, t } from '../text/all.ts';
 import { commentMenu } from './actions.tsx';
+import { activity, same } from './activity.ts';
 import { shifts, useAsked, useHeard, useListed, useWaiting } from './asked.ts';
 import { useField } from './field.tsx';
-import { activity, browsed, same } from './own.ts';
+import { browsed } from './own.ts';
 import { Nothing, sentence, toWall, Whose, type Rights } from './parts.tsx';
-import { authorOf, Body, Fate, Like, Named, Post, textOf, usePost } from './post.tsx';
+import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
 import { say } from './words.ts';
 
 /** What the server takes, unless it is told otherwise. */
@@ -49,7 +50,7 @@ const drafts = new Map<string, Begun>();
 
 export function OpenPost({ conversation: conversation_id, seq, rights }: { conversation: number; seq: number; rights?: Rights }) {
   const [{ value: item }, renew] = usePost(conversation_id, seq);
-  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id));
+  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id));
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
@@ -79,6 +80,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
           {thread ? <Comments key={order.value} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
         </Post>}
         {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
+        {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
         {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
       </div></div></div>
       {item && thread && refusal.value !== undefined ? <div class="below-post">

@@ -69,7 +69,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                 <Standing tribe={tribe} />
                 {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header><Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} /></> : <>
                   {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
-                  <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} />
+                  <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} banned={tribe.banned} />
                 </>}
               </div>
               {!at && <div class="aside"><Front tribe={tribe} />{tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}</div>}
@@ -104,8 +104,13 @@ function partsOf({ role, rights, reports, requests }: Known) {
   return all.filter(([, , shown]) => shown);
 }
 
+/** reveal scrolls the row of parts on a phone to the one that is open. */
+function reveal(row: HTMLElement | null) {
+  if (row) requestAnimationFrame(() => { if (row.scrollWidth > row.clientWidth) row.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); });
+}
+
 const Parts = ({ tribe, at }: { tribe: Known; at: Part | '' }) => (
-  <nav class="menu" aria-label={t.whatToShow}>
+  <nav class="menu" aria-label={t.whatToShow} ref={reveal}>
     {partsOf(tribe).map(([part, icon, , waiting]) => (
       <a key={part} href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)} aria-current={part === at ? 'page' : undefined}>
         <Icon name={icon} /><span class="grow cut">{part ? say.parts[part] : say.posts}</span>{waiting ? <span class="badge">{number(waiting)}</span> : null}

@@ -11,7 +11,8 @@ import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
 import { brief, number, t } from '../text/all.ts';
-import { activity, cards } from './own.ts';
+import { activity } from './activity.ts';
+import { cards } from './own.ts';
 import { later, TribeFace } from './parts.tsx';
 import { say } from './words.ts';
 

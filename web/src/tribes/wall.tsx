@@ -26,9 +26,10 @@ interface Props {
   rights: Rights;
   tag?: string;
   opened?: number; // The post that is open above the others.
+  banned?: boolean; // Then an empty list does not mean that there are none.
 }
 
-export function Wall({ conversation, page, rights, tag: hashtag, opened }: Props) {
+export function Wall({ conversation, page, rights, tag: hashtag, opened, banned }: Props) {
   const d = dialog(conversation);
   const { list, again, more } = useListed(
     (cursor) => (page ? call('Posts.OfPerson', { user_id: page, cursor, hashtag }) : call('Posts.List', { conversation_id: conversation, cursor, hashtag })),
@@ -62,7 +63,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened }: Props
       {waiting.toReversed().map((s) => <Unsent key={s.id} sending={s} page={page} />)}
       {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
       {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
-      {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && (
+      {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
         <Nothing icon={hashtag ? 'search' : 'write'} title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts} says={hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead} />
       )}
       <div class="edge-of" ref={end} />

@@ -163,9 +163,7 @@ export const en = {
   deleteCommentSays: 'It disappears for everybody. Replies to it stay.',
 
   // Reports
-  report: 'Report',
-  reportPost: 'Report this post',
-  reportComment: 'Report this comment',
+  reportTitle: 'Report to the moderators',
   reportSays: 'The moderators of this tribe get a copy of it. Nobody is told who has reported it.',
   reportMore: 'What else should they know?',
   reported: 'Thank you. The moderators have your report.',

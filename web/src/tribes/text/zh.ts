@@ -164,9 +164,7 @@ export const zh: Words = {
   deleteCommentSays: '它将对所有人消失，回复会保留。',
 
   // Reports
-  report: '举报',
-  reportPost: '举报这篇帖子',
-  reportComment: '举报这条评论',
+  reportTitle: '向管理员举报',
   reportSays: '部落管理员会收到一份副本。没有人会知道是谁举报的。',
   reportMore: '还有什么需要说明？',
   reported: '谢谢，管理员已收到举报。',

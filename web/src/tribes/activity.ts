@@ -1,0 +1,13 @@
+// The posts at which somebody has answered or mentioned the person. This is part of the first load, for the mark in the rail.
+
+import type { PostNotice } from '../api/types.gen.ts';
+import { mine } from '../store/mine.ts';
+
+interface Somewhere { conversation_id?: number; seq?: number }
+export const same = (a: Somewhere, b: Somewhere) => a.conversation_id === b.conversation_id && a.seq === b.seq;
+
+export const activity = mine<readonly PostNotice[]>({
+  key: 'activity', first: [], events: ['ActivityChanged'],
+  ask: async (from) => (await from('Comments.Activity', {})).notices ?? [],
+  after: (there, { method, request }) => (method === 'Comments.MarkSeen' ? there.map((n) => (!request.seq || same(n, request) ? { ...n, unread: false } : n)) : there),
+});
