@@ -22,15 +22,17 @@ import type { Message } from '../store/log.ts';
 import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { brief, moment, number, t } from '../text/all.ts';
-import { shifts, useAsked, useHeard } from './asked.ts';
-import { favourites, same } from './own.ts';
+import { same } from './activity.ts';
+import { shifts, useAsked } from './asked.ts';
+import { favourites } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
 import { say } from './words.ts';
 
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
   const [now, ask] = useAsked(async () => (await call('Posts.Get', { conversation_id, seq })).post!, (event) => {
-    const about = event.conversation === conversation_id && ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type);
+    const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
+    const about = event.conversation === conversation_id && (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
     return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
   }, listed);
   const was = useRef(listed);
@@ -39,10 +41,6 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
     else if (was.current) void ask(); // A pinned one stays on the screen when the list has dropped it.
     was.current = listed;
   }, [listed]);
-  useHeard((event) => {
-    if (event.type !== 'ReactionsNow' || event.conversation !== conversation_id || event.body.seq !== seq || !now.value) return;
-    now.value = { ...now.value, likes: event.body.counts?.find((c) => c.emoji === heart)?.count };
-  });
   return [now, ask] as const;
 }
 
@@ -204,6 +202,11 @@ export function Unsent({ sending, page }: { sending: Sending<'Messages.Send'>; p
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
   return <article class="card posted waits" aria-label={t.sending}><Author item={item} /><Body item={item} sending={sending} /><Fate sending={sending} /></article>;
 }
+
+/** Stranded is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
+export const Stranded = ({ all }: { all: readonly Sending<'Messages.Send'>[] }) => <>{all.filter((s) => s.refused).map((s) => (
+  <article key={s.id} class="card posted" aria-label={t.wasNotSent}><p class="prosaic">{textOf(s.request.content).text || gist(s.request)}</p><Fate sending={s} /></article>
+))}</>;
 
 /** Fate says how something stands that is on its way, and what can be done about it. */
 export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
