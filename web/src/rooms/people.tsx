@@ -63,7 +63,7 @@ function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Roo
       }
       if (times === asked.current.times) list.value = { people, more: Boolean(cursor) };
     };
-    const timer = setTimeout(() => void load().catch(() => {}), asked.current.at + calm * pages.value - Date.now()); // The next connection stirs it.
+    const timer = setTimeout(() => void load().catch(() => {}), Math.max(0, asked.current.at + calm * pages.value - Date.now())); // The next connection stirs it.
     return () => clearTimeout(timer);
   }, [visit.stirred.value, pages.value]);
   return (
