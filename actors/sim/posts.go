@@ -17,7 +17,7 @@ import (
 )
 
 // The oracle decides who may read which post and comment, from what people have asked for: audiences, visibility,
-// blocks, friendships and follows. Only roles and bans are read from rows, because they have no events.
+// blocks, friendships and follows. Only bans are read from rows, because their timers end them.
 
 // A forum is what the oracle knows about a tribe, a page or a thread, besides its messages.
 type forum struct {
@@ -29,10 +29,7 @@ type forum struct {
 	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
 	cases      []uint64               // ids of all that were reported
 
-	roles    []*pb.CustomRole
-	withheld bool                  // members lack some everyday rights
-	rows     map[string]*pb.Member // by user id
-	barred   map[uint64]bool       // by user number
+	barred map[uint64]bool // by user number
 
 	under *talk             // the tribe of a group, or the tribe or page of a thread
 	post  uint64            // 0: it is no thread
@@ -41,7 +38,7 @@ type forum struct {
 
 func newForum() forum {
 	return forum{
-		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{}, rows: map[string]*pb.Member{},
+		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{},
 		barred: map[uint64]bool{}, wrote: map[string]uint64{},
 	}
 }
@@ -69,14 +66,6 @@ func (o *oracle) notice(ref entity.Ref, w entity.Write) {
 	switch table, _ := o.w.reg.TableOf(w.Key); table { // An invalid key or row fails another check.
 	case "Ban":
 		o.talk(ref).forum.barred[last] = w.Val != nil
-	case "Member":
-		m := &pb.Member{}
-		_ = m.UnmarshalVT(w.Val) // See above.
-		o.talk(ref).forum.rows[m.UserId] = m
-	case "Conversation":
-		info := &pb.Conversation{}
-		_ = info.UnmarshalVT(w.Val) // See above.
-		o.talk(ref).forum.roles, o.talk(ref).forum.withheld = info.Roles, len(info.Permissions.GetWithheld()) > 0
 	case "CaseCopy":
 		f := &o.talk(ref).forum
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
@@ -206,19 +195,7 @@ func (o *oracle) lets(t entity.Tenant, author, reader string, stranger bool) boo
 
 // moderates reports whether a user may delete what others write in a tribe.
 func (t *talk) moderates(user string) bool {
-	const right = pb.Right_DELETE_MESSAGES
-	m := t.forum.rows[user]
-	if !t.forum.tribe || !t.present(user) {
-		return false
-	}
-	allowed := m.Role == pb.Role_ADMIN
-	denied := slices.Contains(m.Restriction.GetDenies(), right) && (m.Restriction.Until == 0 || m.Restriction.Until > t.oracle.w.core.Now().UnixMilli())
-	for _, role := range t.forum.roles {
-		has := slices.Contains(m.Roles, role.Id)
-		allowed = allowed || has && slices.Contains(role.Allows, right)
-		denied = denied || (has || slices.Contains(m.LapsedRoles, role.Id)) && slices.Contains(role.Denies, right)
-	}
-	return m.Role == pb.Role_OWNER || allowed && !denied
+	return t.forum.tribe && t.can(user, pb.Right_DELETE_MESSAGES, t.roles[user] >= pb.Role_ADMIN)
 }
 
 // discusses reports whether a user may read the comments on a post. An author who has left may only as a stranger.
@@ -338,10 +315,4 @@ func (t *talk) wrongItems(user string, items []*pb.CommentItem) string {
 		}
 	}
 	return ""
-}
-
-// qualifies reports whether more than their rank may decide what a member can do: custom roles, restrictions, or a tribe.
-func (t *talk) qualifies(user string) bool {
-	m := t.forum.rows[user]
-	return len(m.GetRoles())+len(m.GetLapsedRoles()) > 0 || m.GetRestriction() != nil || t.forum.withheld || t.forum.frozen || t.forum.under != nil
 }

@@ -215,12 +215,12 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	// The message that it replies to may have been deleted.
 	replies := t.later.leaving[i].what.Reply.GetSeq() != 0
 	t.later.leaving = slices.Delete(t.later.leaving, i, i+1)
-	may := t.present(user) && t.roles[user] >= t.later.speaks
+	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
-	if t.present(user) && t.qualifies(user) {
-		return
+	if refused != nil && (t.forum.frozen || t.forum.under != nil) {
+		return // A tribe may have denied it.
 	}
 	if may && refused != nil && !replies || !may && refused == nil {
 		o.w.fail("%s: scheduled message of %s: sent = %v (%v), but may send = %v", t.ref, user, refused == nil, refused, may)
@@ -439,7 +439,16 @@ func (d *driver) findGone() {
 	readable := d.w.check.oracle.words()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
-		if table, _ := d.w.reg.TableOf([]byte(key)); table == "AdminLogRow" || table == "CaseCopy" { // They keep what was deleted, for a time.
+		table, _ := d.w.reg.TableOf([]byte(key))
+		if table == "CaseCopy" { // A case keeps what was reported.
+			continue
+		}
+		if table == "AdminLogRow" {
+			row := &pb.AdminLogRow{}
+			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
+			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(d.w.core.Now(), row.Act); problem != "" {
+				d.w.fail("at rest: %s", problem)
+			}
 			continue
 		}
 		for _, text := range word.FindAll(durable.rows[key], -1) {

@@ -50,8 +50,10 @@ func (d *driver) publish() {
 	}
 	author, other := all[0], all[1]
 	d.plan(author, "Groups.Join", &pb.JoinRequest{ConversationId: id})
-	if d.one(2) {
+	d.plan(other, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+	if !d.one(3) {
 		d.plan(author, "Privacy.Unblock", &pb.UnblockRequest{UserId: other})
+		d.plan(other, "Privacy.Unblock", &pb.UnblockRequest{UserId: author})
 		d.plan(author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
 		d.plan(author, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 		d.pause()
@@ -59,21 +61,24 @@ func (d *driver) publish() {
 		d.plan(all[1+d.w.rng.IntN(2)], "Friends.Ask", &pb.AskFriendRequest{UserId: author})
 	}
 	d.pause()
-	for range 3 {
+	for _, kind := range d.w.rng.Perm(len(pb.Readers_Kind_name))[:4] {
 		content := d.content()
 		if text := content.GetText(); text != nil && len(text.Entities) == 0 {
 			text.Entities = []*pb.TextEntity{{Type: "hashtag", Length: 4}}
 			content = &pb.Content{Type: &pb.Content_Post{Post: &pb.Post{Text: text}}}
 		}
-		d.plan(author, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: content, Readers: d.readers()})
+		d.plan(author, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: content, Readers: d.readers(kind, author)})
 	}
 	d.pause()
+	for _, user := range all[1:3] {
+		d.plan(user, "Posts.List", &pb.ListPostsRequest{ConversationId: id})
+	}
 }
 
-func (d *driver) readers() *pb.Readers {
-	readers := &pb.Readers{Kind: pb.Readers_Kind(d.w.rng.IntN(len(pb.Readers_Kind_name)))}
+func (d *driver) readers(kind int, author string) *pb.Readers {
+	readers := &pb.Readers{Kind: pb.Readers_Kind(kind)}
 	if readers.Kind == pb.Readers_CHOSEN {
-		readers.UserIds = []string{d.pick(people...)}
+		readers.UserIds = []string{d.pick(append([]string{author}, people...)...)}
 	}
 	return readers
 }
@@ -113,7 +118,7 @@ func (d *driver) quarrel() {
 	case 1:
 		d.planOneOf(all[0], &pb.BlockRequest{UserId: all[1]}, &pb.LeaveRequest{ConversationId: id})
 	case 2:
-		d.planOneOf(t.said[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers()}, &pb.RevokeRequest{ConversationId: id, Seq: post})
+		d.planOneOf(t.said[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers(d.w.rng.IntN(len(pb.Readers_Kind_name)), all[0])}, &pb.RevokeRequest{ConversationId: id, Seq: post})
 	default:
 		d.planOneOf(owner,
 			&pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_Visibility(1 + d.w.rng.IntN(3))},

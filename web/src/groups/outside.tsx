@@ -9,11 +9,7 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { gist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
-<<<<<<< HEAD
-import { go, toChat } from '../route.ts';
-=======
-import { go, route, toTribe } from '../route.ts';
->>>>>>> origin/main
+import { go, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
@@ -81,14 +77,17 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
 }
 
 /** Ask is the way in where a moderator decides. */
-function Ask({ group: { conversation_id = 0, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
+function Ask({ group: { conversation_id = 0, type, requested }, link, done }: { group: GetGroupResponse; link?: string; done: () => void }) {
   const text = useSignal('');
+  const question = useSignal('');
+  useEffect(() => { if (type === 'TRIBE') call('Tribes.Get', { conversation_id, link }).then((r) => { question.value = r.question ?? ''; }, () => {}); }, [conversation_id, link]);
   const send = (e: Event) => {
     e.preventDefault();
     (requested ? post('Groups.WithdrawRequest', { conversation_id }) : post('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })).then(done, done);
   };
   return (
     <form class="asks" onSubmit={send}>
+      {question.value && !requested && <p dir="auto">{question.value}</p>}
       {requested ? <p class="small soft" role="status">{say.requested}</p>
         : <label class="field tall"><textarea rows={3} maxLength={500} placeholder={say.fewWords} aria-label={say.fewWords} dir="auto" value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>}
       <p class="both"><button class={`button${requested ? '' : ' main'}`} disabled={!open.value}>{requested ? say.withdraw : say.askToJoin}</button></p>

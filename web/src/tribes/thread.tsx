@@ -13,11 +13,12 @@ import { overhear } from '../store/sync.ts';
 import { translated } from '../text/refusals.ts';
 import { brief, language, moment, t } from '../text/all.ts';
 import { commentMenu } from './actions.tsx';
+import { activity, same } from './activity.ts';
 import { shifts, useAsked, useHeard, useListed, useWaiting } from './asked.ts';
 import { useField } from './field.tsx';
-import { activity, browsed, same } from './own.ts';
+import { browsed } from './own.ts';
 import { Nothing, sentence, toWall, Whose, type Rights } from './parts.tsx';
-import { authorOf, Body, Fate, Like, Named, Post, textOf, usePost } from './post.tsx';
+import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
 import { say } from './words.ts';
 
 /** What the server takes, unless it is told otherwise. */
@@ -49,7 +50,7 @@ const drafts = new Map<string, Begun>();
 
 export function OpenPost({ conversation: conversation_id, seq, rights }: { conversation: number; seq: number; rights?: Rights }) {
   const [{ value: item }, renew] = usePost(conversation_id, seq);
-  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id));
+  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id));
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
@@ -72,13 +73,14 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
     <div class="layer one-post">
       <header class="bar">
         <a class="icon" ref={back} href={toWall(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
-        <h2 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h2>
+        <h1 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h1>
       </header>
       <div class="scroll"><div class="wall"><div class="stack">
         {item && <Post item={item} renew={renew} rights={rights}>
           {thread ? <Comments key={order.value} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
         </Post>}
         {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
+        {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
         {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
       </div></div></div>
       {item && thread && refusal.value !== undefined ? <div class="below-post">
@@ -113,7 +115,7 @@ function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'r
   return (
     <section class="talking" aria-label={say.commentsTitle}>
       <header>
-        <h3 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h3>
+        <h2 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h2>
         {talk.total > 1 && <div class="tabs" role="group" aria-label={say.order}>{orders.map((o) => <button key={o} aria-pressed={o === order.value} onClick={() => { order.value = o; }}>{say.orders[o]}</button>)}</div>}
       </header>
       {told.value !== undefined && <p class="fresh" role="status"><button class="button main" onClick={() => void newest()}>{fresh > 0 ? say.newComments(fresh) : say.renewComments}</button></p>}
