@@ -24,33 +24,38 @@ const (
 		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
 )
 
-// acts complete the sentence "you cannot …".
-var acts = [...]string{
-	pb.Right_SEND:            "send messages here",
-	pb.Right_SEND_PICTURES:   "send pictures here",
-	pb.Right_SEND_FILMS:      "send films here",
-	pb.Right_SEND_VOICE:      "send voice messages here",
-	pb.Right_SEND_FILES:      "send files here",
-	pb.Right_SEND_POLLS:      "create polls here",
-	pb.Right_SEND_LINKS:      "send links here",
-	pb.Right_REACT:           "react to messages here",
-	pb.Right_COMMENT:         "write comments here",
-	pb.Right_INVITE:          "invite people",
-	pb.Right_PIN:             "pin messages",
-	pb.Right_CHANGE_INFO:     "change the name and the announcement",
-	pb.Right_APPROVE:         "decide who may join",
-	pb.Right_DELETE_MESSAGES: "delete the messages of others",
-	pb.Right_RESTRICT:        "restrict people",
-	pb.Right_BAN:             "remove people",
-	pb.Right_SEE_LOG:         "see the admin log",
-	pb.Right_CHANGE_SETTINGS: "change the settings",
-	pb.Right_MANAGE_ROLES:    "manage roles",
+// lastRight is the highest number of a right.
+const lastRight = pb.Right_MANAGE_ROLES
+
+// act completes the sentence "you cannot …".
+func act(right pb.Right_Kind) string {
+	return [lastRight + 1]string{
+		pb.Right_SEND:            "send messages here",
+		pb.Right_SEND_PICTURES:   "send pictures here",
+		pb.Right_SEND_FILMS:      "send films here",
+		pb.Right_SEND_VOICE:      "send voice messages here",
+		pb.Right_SEND_FILES:      "send files here",
+		pb.Right_SEND_POLLS:      "create polls here",
+		pb.Right_SEND_LINKS:      "send links here",
+		pb.Right_REACT:           "react to messages here",
+		pb.Right_COMMENT:         "write comments here",
+		pb.Right_INVITE:          "invite people",
+		pb.Right_PIN:             "pin messages",
+		pb.Right_CHANGE_INFO:     "change the name and the announcement",
+		pb.Right_APPROVE:         "decide who may join",
+		pb.Right_DELETE_MESSAGES: "delete the messages of others",
+		pb.Right_RESTRICT:        "restrict people",
+		pb.Right_BAN:             "remove people",
+		pb.Right_SEE_LOG:         "see the admin log",
+		pb.Right_CHANGE_SETTINGS: "change the settings",
+		pb.Right_MANAGE_ROLES:    "manage roles",
+	}[right]
 }
 
 // SetOf returns the rights in a list. It ignores those that this server does not know.
 func SetOf(list ...pb.Right_Kind) (set Rights) {
 	for _, right := range list {
-		if right > 0 && int(right) < len(acts) {
+		if right > 0 && right <= lastRight {
 			set |= 1 << right
 		}
 	}
@@ -62,7 +67,7 @@ func (r Rights) Has(right pb.Right_Kind) bool { return r&(1<<right) != 0 }
 
 // List returns the rights in the order of their numbers.
 func (r Rights) List() (list []pb.Right_Kind) {
-	for right := range pb.Right_Kind(len(acts)) {
+	for right := range lastRight + 1 {
 		if r.Has(right) {
 			list = append(list, right)
 		}
@@ -94,19 +99,19 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	case IsThread(v) && right == pb.Right_SEND:
 		return entity.Errorf(entity.Denied, "%s", cmp.Or(Above(v, m.UserId).GetRefusal(), "you cannot write comments here"))
 	case IsThread(v):
-		return entity.Errorf(entity.Denied, "you cannot %s", acts[right])
+		return entity.Errorf(entity.Denied, "you cannot %s", act(right))
 	case info.GetFrozen():
-		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", acts[right])
+		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", act(right))
 	case restricted(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", acts[right])
+		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", act(right))
 	case Denied(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "your role does not let you %s", acts[right])
+		return entity.Errorf(entity.Denied, "your role does not let you %s", act(right))
 	case granted(info, m).Has(right):
-		return entity.Errorf(entity.Denied, "the tribe does not let you %s", acts[right])
+		return entity.Errorf(entity.Denied, "the tribe does not let you %s", act(right))
 	case !ofRank(info.GetPermissions(), pb.Role_ADMIN).Has(right):
-		return entity.Errorf(entity.Denied, "only the owner can %s", acts[right])
+		return entity.Errorf(entity.Denied, "only the owner can %s", act(right))
 	}
-	return entity.Errorf(entity.Denied, "only admins can %s", acts[right])
+	return entity.Errorf(entity.Denied, "only admins can %s", act(right))
 }
 
 // RequireUndenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.

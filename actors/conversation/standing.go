@@ -120,7 +120,7 @@ func RequireGivable(v entity.Viewer, me *pb.Member, rights Rights) error {
 		return nil
 	}
 	for _, right := range (rights &^ RightsOf(v, me)).List() {
-		return entity.Errorf(entity.Denied, "you cannot %s, so you cannot decide whether others can", acts[right])
+		return entity.Errorf(entity.Denied, "you cannot %s, so you cannot decide whether others can", act(right))
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -10,7 +11,7 @@ import (
 // A Step that asks another entity runs again, so no join can count on a seat that it has seen before its question.
 func TestAThousandAtOnceGetOnlyTheLastSeatOfALink(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := start(t) // They take all its connections.
 	names := []string{"owner"}
 	for i := range 1000 {
 		names = append(names, fmt.Sprint("guest", i))
@@ -21,20 +22,28 @@ func TestAThousandAtOnceGetOnlyTheLastSeatOfALink(t *testing.T) {
 	made := owner.post(t, "Groups.CreateLink", object{"conversation_id": tribe, "max_uses": 1})
 	join := object{"conversation_id": tribe, "link": made["link"].(map[string]any)["token"]}
 	var wg sync.WaitGroup
-	var in atomic.Int32
+	const tries = 100
+	var in, out atomic.Int32
 	begin := make(chan struct{})
 	for _, guest := range all[1:] {
 		token := guest.token(t, "phone")
 		wg.Go(func() {
 			<-begin
-			if _, err := s.post(token, "Groups.Join", join, asJSON); err == nil {
-				in.Add(1)
+			for range tries { // Whoever finds the door full comes again.
+				var no *refusal
+				if _, err := s.post(token, "Groups.Join", join, asJSON); err == nil {
+					in.Add(1)
+					return
+				} else if errors.As(err, &no) && no.Code == "not_found" {
+					out.Add(1)
+					return
+				}
 			}
 		})
 	}
 	close(begin)
 	wg.Wait()
-	if members := owner.post(t, "Groups.Get", object{"conversation_id": tribe}).number(t, "members"); in.Load() != 1 || members != 2 {
-		t.Errorf("%d were let in and the tribe has %d members, want 1 and 2", in.Load(), members)
+	if members := owner.post(t, "Groups.Get", object{"conversation_id": tribe}).number(t, "members"); in.Load() != 1 || out.Load() != 999 || members != 2 {
+		t.Errorf("%d were let in, %d were not, and the tribe has %d members; want 1, 999 and 2", in.Load(), out.Load(), members)
 	}
 }

@@ -71,11 +71,12 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await looked(world, ann, 'ban');
   await button(sheet(ann), 'Remove').click();
   await until(false, async () => JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'));
-  assert.ok((await ann.call('Groups.Bans', { conversation_id: group })).users[0].until > Date.now());
+  await cat.page.getByText(/^The ban ends: /).waitFor();
 
   await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
   await button(ann.page, 'Log').click();
   for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”']) await ann.page.getByText(line).waitFor();
+  await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
   await looked(world, ann, 'log');
   await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
   await ann.page.getByText('Cat joined').waitFor();

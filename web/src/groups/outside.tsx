@@ -15,7 +15,7 @@ import { discard, post, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { nameOf, person } from '../store/state.ts';
 import { hear, soon } from '../store/sync.ts';
-import { t } from '../text/all.ts';
+import { ahead, t } from '../text/all.ts';
 import { invitations } from './invitations.ts';
 import { Portrait } from './portrait.tsx';
 import { parted } from './there.ts';
@@ -24,9 +24,11 @@ import { say } from './words.ts';
 export function Outside({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   const refused = useSignal('');
+  const back = useSignal(0); // When a ban ends. Only the refusal says it.
   const ask = () => void call('Groups.Get', { conversation_id, link }).then((r) => { group.value = r; }, (no: Refused) => {
     group.value = undefined;
     refused.value = no.passing ? '' : no.code;
+    back.value = Date.parse(/\d{4}-\S+Z/.exec(no.message)?.[0] ?? '') || 0;
   });
   useEffect(() => hear((event) => { if (event.type === 'JoinRequestEnded') ask(); }), [conversation_id, link]);
   useEffect(() => {
@@ -67,7 +69,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
       ) : (was || refused.value === 'denied' || refused.value === 'not_found') && (
         <div class="nothing grow pad"><Icon name="chats" />
           <h1 dir="auto">{was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? say.deadLink : t.notHere}</h1>
-          <p class="small soft">{removed ? t.onlyByAdmin : !was && (link ? say.deadLinkSays : t.notHereSays)}</p>
+          <p class="small soft">{removed ? (back.value ? say.comeBack(ahead(back.value)) : t.onlyByAdmin) : !was && (link ? say.deadLinkSays : t.notHereSays)}</p>
           <a class="button" href="#/">{t.backToChats}</a>
         </div>
       )}

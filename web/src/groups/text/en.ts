@@ -44,6 +44,7 @@ export const en = {
   howLong: 'For how long',
   forEver: 'Until it is lifted',
   until: (when: string) => `Until ${when}`,
+  comeBack: (when: string) => `The ban ends: ${when}.`,
   deleteAll: 'Delete everything they wrote',
   youAreRestricted: 'A moderator has restricted you: you cannot write here.',
   youAreRestrictedUntil: (when: string) => `A moderator has restricted you: you cannot write here until ${when}.`,

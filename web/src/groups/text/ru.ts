@@ -46,6 +46,7 @@ export const ru: Words = {
   howLong: 'На какой срок',
   forEver: 'Бессрочно',
   until: (when) => `Срок: ${when}`,
+  comeBack: (when) => `Запрет закончится: ${when}.`,
   deleteAll: 'Удалить все сообщения участника',
   youAreRestricted: 'Модератор запретил вам писать здесь.',
   youAreRestrictedUntil: (when) => `Модератор запретил вам писать здесь. Запрет закончится: ${when}.`,

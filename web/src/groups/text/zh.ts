@@ -46,6 +46,7 @@ export const zh: Words = {
   howLong: '时长',
   forEver: '直到解除',
   until: (when) => `截至 ${when}`,
+  comeBack: (when) => `禁令将于 ${when} 解除。`,
   deleteAll: '删除其全部消息',
   youAreRestricted: '管理者已限制你在这里发言。',
   youAreRestrictedUntil: (when) => `管理者已限制你在这里发言，截至 ${when}。`,
