@@ -54,6 +54,11 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		if len(list.Dialogs) < 10 || list.Totals.Unread == 0 || list.Totals.Mentions == 0 {
 			t.Errorf("ann has %d dialogs with the totals %v, want some unread messages and mentions", len(list.Dialogs), list.Totals)
 		}
+		tribes := &pb.ListTribesResponse{}
+		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Tribes.List", &pb.ListTribesRequest{}, tribes))
+		if len(tribes.Tribes) != len(script.Tribes) {
+			t.Errorf("ann has %d tribes, want %d", len(tribes.Tribes), len(script.Tribes))
+		}
 		if first := list.Dialogs[0]; first.Info.Name != script.Chats[0].Name || first.Settings.GetPinned() != 1 {
 			t.Errorf("the first dialog is %v, want that of the first file, pinned", first)
 		}

@@ -233,7 +233,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
       for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
       await page.locator('.lives').waitFor({ state: 'detached' });
     }],
-    tribes: ['#/t'],
+    tribes: ['#/t', (page) => page.locator('.yours').waitFor()],
     'tribes-found': ['#/t', async (page) => { await page.locator('.side .bar .icon').click(); await page.locator('.founding').waitFor(); }],
     'tribes-write': [`#/t/${tribe}`, async (page) => { await page.locator('.prompt > .grow').click(); await page.locator('.writing').waitFor(); }],
     'tribes-stranger': [`#/t/${listed}`],
