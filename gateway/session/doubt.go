@@ -12,7 +12,8 @@ import (
 // recheckEvery is the number of signals of a busy thread, one a second, after which a session checks its channel without
 // a reason. That is for changes which name nobody, such as a tribe that is no longer public. Meanwhile the client
 // learns only how many comments there are. Sessions take turns, so that 20,000 do not check at once.
-const recheckEvery = 30
+// With 30, checking was more than half of what a busy thread costs (kith load tribe).
+const recheckEvery = 120
 
 // doubtBlocked lets somebody who was just blocked find out what they may still watch. Their own log says nothing.
 func (h *Hub) doubtBlocked(e *entity.Event) {

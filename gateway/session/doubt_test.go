@@ -27,7 +27,7 @@ func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
 		"the tribe tells them": func(w *world, _ entity.Ref) {
 			signal(w, entity.Conversation(1, 9), &pb.AccessChanged{}, &entity.Audience{Users: []uint64{ann.Number}}, 1)
 		},
-		"comments go on for half a minute": func(w *world, thread entity.Ref) {
+		"comments go on for long": func(w *world, thread entity.Ref) {
 			for second := range int64(recheckEvery) {
 				signal(w, thread, &pb.Commented{}, entity.WhoeverWatches, second*1000)
 			}
