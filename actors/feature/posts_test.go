@@ -157,3 +157,20 @@ func TestTheListsOfAPersonHaveLimits(t *testing.T) {
 		t.Errorf("one more favourite: %v, want too_large", refused)
 	}
 }
+
+func TestABanThatDeletesMessagesDeletesCommentsUnderAllPosts(t *testing.T) {
+	d := newDiscussion(t, 3)
+	for range 45 {
+		d.publish(say("news"))
+		d.send(d.people[1], d.thread, "canary")
+		d.send(d.people[2], d.thread, "stays")
+	}
+	ban := &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true}
+	if _, refused := d.try(d.people[2], "Groups.Remove", ban); refused == nil || d.rowsWith("canary") != 45 {
+		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.rowsWith("canary"))
+	}
+	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", ban)
+	if d.after(time.Second); d.rowsWith("canary") != 0 || d.rowsWith("stays") != 45 {
+		t.Errorf("%d of their comments are left, and %d of another member's 45", d.rowsWith("canary"), d.rowsWith("stays"))
+	}
+}

@@ -18,6 +18,9 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(review),
 	entity.Command(endPage),
 	entity.After(postChanged),
+	entity.Before(removed),
+	entity.Command(clearPage),
+	entity.Command(clearComments),
 
 	entity.After(written),
 	entity.After(edited),
@@ -77,18 +80,18 @@ func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, 
 	if conversation.Stands(tx, req.Seq) {
 		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
 	} else {
-		tellThread(tx, req.Seq, true)
+		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
 	}
 	return &pb.ThreadBegunResponse{}, nil
 }
 
-func tellThread(tx *entity.Tx, post uint64, gone bool) {
-	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), &pb.ReviewThreadRequest{Gone: gone})
+func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
+	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), req)
 }
 
 func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
-		tellThread(tx, changed.Seq, false)
+		tellThread(tx, changed.Seq, &pb.ReviewThreadRequest{})
 	}
 	return nil
 }
@@ -97,7 +100,7 @@ func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 func endThread(tx *entity.Tx, post uint64) {
 	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
 		discussed.Delete(tx, key)
-		tellThread(tx, post, true)
+		tellThread(tx, post, &pb.ReviewThreadRequest{Gone: true})
 	}
 }
 
@@ -125,6 +128,34 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: last})
 	}
 	return &pb.ReviewThreadResponse{}, nil
+}
+
+// removed lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
+func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
+	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
+		tx.Continue(&pb.ClearThreadsRequest{User: conversation.Named(tx, req.UserId).Number, Before: tx.Head().Seq + 1})
+	}
+	return nil
+}
+
+// clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
+func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
+	left := goneAtOnce
+	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
+		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
+		if left--; left == 0 {
+			tx.Continue(&pb.ClearThreadsRequest{User: req.User, Before: key.Seq})
+			break
+		}
+	}
+	return &pb.ClearThreadsResponse{}, nil
+}
+
+func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommentsResponse, error) {
+	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
+		tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: 1, Through: m.Readable[0].Through})
+	}
+	return &pb.ClearCommentsResponse{}, nil
 }
 
 func written(tx *entity.Tx, sent *pb.MessageSent) error {
