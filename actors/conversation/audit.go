@@ -123,7 +123,9 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
-		act.By = Name(v, row.By)
+		if act.By = Name(v, row.By); act.What == pb.AdminAct_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
+			act.By = act.UserId // They may have had no number yet.
+		}
 		if !overdue(v, act) && wanted(act) && witnessed(reach, reader, row) {
 			if OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) { // The policy has changed, or the author their mind.
 				act.Before, act.After = nil, nil
@@ -166,14 +168,14 @@ func PurgeAdminLog(tx *entity.Tx) {
 		if looked++; looked < actsAtOnce && overdue(tx, row.Act) {
 			continue
 		}
-		next := time.UnixMilli(row.Act.At).Add(adminLogLife + purgeSlack)
-		if overdue(tx, row.Act) {
-			next = tx.Now()
-		}
 		if looked > 1 {
 			adminLog.DeleteRange(tx, pb.AdminLogRowKey{}, key)
 		}
-		tx.TellAtUnsigned(nil, next, &pb.PurgeAdminLogRequest{})
+		if overdue(tx, row.Act) {
+			tx.Continue(&pb.PurgeAdminLogRequest{})
+		} else {
+			tx.TellAtUnsigned(nil, time.UnixMilli(row.Act.At).Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+		}
 		return
 	}
 	ClearAdminLog(tx)

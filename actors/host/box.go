@@ -15,6 +15,8 @@ type Box struct {
 	read meter             // the durable view, while a Step needs it
 	held map[sender][]*Job // jobs that wait for an earlier job of the same sender, which waits for answers; only used by the running job
 
+	debts debts // only used by the running job
+
 	// Handle belongs to the scheduler: a PID or a queue.
 	Handle any
 
@@ -146,6 +148,9 @@ func (b *Box) run(j *Job) bool {
 		b.putAside(j, out.Asks)
 		return false
 	}
+	if out.Quotas != nil {
+		b.spend(&out)
+	}
 	it := item{box: b, job: j, out: out, at: turn.Now.UnixMilli(), rowsRead: b.read.rows, bytesRead: b.read.bytes}
 	if j.aside != nil {
 		it.rowsRead += j.aside.rows
@@ -181,7 +186,7 @@ func (c *Core) enqueue(b *Box, it item) {
 		b.calls--
 	}
 	b.used = c.Clock.Elapsed()
-	if b.queued == 0 && b.memory.Empty() {
+	if b.queued == 0 && b.memory.Empty() && b.debts == nil { // A room has no log.
 		c.putAway(s, b)
 	}
 	s.mu.Unlock()

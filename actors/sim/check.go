@@ -99,6 +99,9 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 		c.steps[ref]++
 	}
 	cl := claim{ref, c.steps[ref], jobName(j)}
+	if !c.blind {
+		c.queued.effects = append(c.queued.effects, c.oracle.ruled(ref, j, turn.Now, out))
+	}
 	if call := j.Call(); call != nil {
 		c.inOrder(call)
 		c.known[call] = cl
@@ -256,7 +259,7 @@ func (c *checker) answers(questions []*entity.Question) {
 
 // asker returns the turn of a query.
 func (c *checker) asker(to entity.Ref) entity.Turn {
-	return entity.Turn{Now: c.w.core.Now(), Machine: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation()}
+	return entity.Turn{Now: c.w.core.Now(), Machine: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Guests: roomers}
 }
 
 // answered compares the reply to a query with the durable model.

@@ -81,6 +81,7 @@ func outcome(t *testing.T, w *world, reply object, err error) string {
 type world struct {
 	people map[string]*person
 	group  uint64
+	room   uint64
 	direct uint64            // in which the former member has sent the owner a request
 	seqs   map[string]uint64 // of messages, by text
 }
@@ -108,13 +109,14 @@ func newWorld(t *testing.T, s *server) *world {
 	former.post(t, "Groups.Leave", object{"conversation_id": w.group})
 	owner.post(t, "Groups.Change", object{"conversation_id": w.group, "join_rule": "INVITED"})
 	w.direct = former.post(t, "Directs.Open", object{"user_id": owner.id}).number(t, "conversation_id")
+	w.room = owner.post(t, "Rooms.Create", object{"request_id": "room", "name": "lobby"}).number(t, "conversation_id")
 	former.say(t, w.direct, "may I return?")
 	return w
 }
 
 // anonymous replaces the values that differ between worlds.
 func (w *world) anonymous(s string) string {
-	replace := []string{fmt.Sprint(w.group), "GROUP", fmt.Sprint(w.direct), "DIRECT"}
+	replace := []string{fmt.Sprint(w.group), "GROUP", fmt.Sprint(w.room), "ROOM", fmt.Sprint(w.direct), "DIRECT"}
 	for _, role := range slices.Sorted(maps.Keys(w.people)) {
 		replace = append(replace, w.people[role].id, role)
 	}
@@ -178,6 +180,15 @@ var trials = []trial{
 	{"Browsing.Note", of(nil), "ok ok ok ok ok"},
 	{"Browsing.Delete", of(nil), "ok ok ok ok ok"},
 	{"Typing.Type", of(nil), "ok ok ok not_found not_found"},
+	{"Rooms.SetStanding", inRoom(toward("former", object{"kind": "BANNED"})), "ok denied denied denied denied"},
+	{"Rooms.Get", inRoom(of(nil)), "ok ok ok denied ok"},
+	{"Rooms.Standings", inRoom(of(object{"cursor": "!"})), "invalid denied denied denied denied"},
+	{"Rooms.Change", inRoom(of(object{"seats": 1})), "invalid denied denied denied denied"},
+	{"Rooms.SetAttribute", inRoom(of(object{"key": "topic", "value": "tea"})), "ok denied denied denied denied"},
+	{"Rooms.Attributes", inRoom(of(nil)), "ok ok ok denied ok"},
+	{"Rooms.Say", inRoom(of(object{"content": text("hi")})), "denied denied denied denied denied"}, // Nobody is in it.
+	{"Rooms.People", inRoom(of(nil)), "denied denied denied denied denied"},
+	{"Rooms.Dissolve", inRoom(of(nil)), "ok not_found not_found not_found not_found"},
 	{"Live.Start", of(object{"seconds": 60}), "denied denied denied not_found not_found"}, // Nobody has agreed.
 	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},
 	{"Live.Now", of(nil), "ok ok ok not_found not_found"},
@@ -208,6 +219,22 @@ var trials = []trial{
 	{"Dialogs.SetHidden", of(object{"hidden": false}), "ok ok ok not_found not_found"},
 	{"Dialogs.SetDraft", of(object{"text": "well"}), "ok ok ok not_found not_found"},
 	{"Dialogs.MarkUnread", of(object{"unread": true}), "ok ok ok not_found not_found"},
+	{"Groups.CreateRole", func(w *world, caller string) object { return object{"conversation_id": w.group, "name": caller} }, "ok ok denied not_found not_found"},
+	{"Groups.ChangeRole", of(object{"role_id": 1, "name": "singer"}), "ok ok denied not_found not_found"},
+	{"Groups.AssignRoles", toward("member", object{"give": []int{1}}), "ok ok denied not_found not_found"},
+	{"Groups.DeleteRole", of(object{"role_id": 2}), "ok not_found denied not_found not_found"},
+	{"Groups.SetTitle", toward("owner", object{"title": "chief"}), "ok denied denied not_found not_found"},
+	{"Groups.SetAttributes", toward("member", nil), "ok ok ok not_found not_found"},
+	{"Groups.GetMembers", of(nil), "ok ok ok not_found not_found"},
+	{"Groups.Restrict", toward("former", object{"denies": []string{"PIN"}}), "ok ok denied not_found not_found"},
+	{"Groups.AskToJoin", of(nil), "conflict conflict conflict not_found not_found"},
+	{"Groups.WithdrawRequest", of(nil), "not_found not_found not_found not_found not_found"},
+	{"Groups.Requests", of(nil), "ok ok denied not_found not_found"},
+	{"Groups.Decide", toward("stranger", nil), "not_found not_found denied not_found not_found"},
+	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"}, // Tokens differ at each door.
+	{"Groups.Links", of(nil), "ok ok ok not_found not_found"},
+	{"Groups.RevokeLink", of(object{"link_id": 1}), "not_found not_found not_found not_found not_found"},
+	{"Groups.AdminLog", of(object{"whats": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
 	{"Groups.Change", of(object{"name": "renamed"}), "ok ok denied not_found not_found"},
 	{"Groups.SetRole", toward("member", object{"role": "MEMBER"}), "ok denied denied not_found not_found"},
 	{"Groups.Invite", func(w *world, caller string) object {
@@ -238,6 +265,14 @@ var trials = []trial{
 }
 
 func request(w *world, _ string) object { return object{"conversation_id": w.direct} }
+
+func inRoom(req func(*world, string) object) func(*world, string) object {
+	return func(w *world, caller string) object {
+		changed := req(w, caller)
+		changed["conversation_id"] = w.room
+		return changed
+	}
+}
 
 func of(more object) func(*world, string) object {
 	return func(w *world, _ string) object {

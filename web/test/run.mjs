@@ -4,11 +4,13 @@ import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
 import { shared } from './world.mjs';
 import './town.test.mjs'; // First, because it waits longest.
+import './tribes.test.mjs';
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
 import './roles.test.mjs';
 import './history.test.mjs';
+import './rooms.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';
 import './budget.test.mjs';

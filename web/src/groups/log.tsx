@@ -89,8 +89,8 @@ const wordFor = (words: Record<string, string>, key: string) => (Object.hasOwn(w
 function valueOf(setting: string, value: string): string {
   if (setting === 'withheld') return named(value.split(' '));
   if (setting === 'auto_delete_seconds') return Number(value) ? lasting(Number(value)) : say.off;
-  if (setting === 'name' || setting === 'announcement') return value;
-  return wordFor({ true: say.on, false: say.off, MEMBER: t.everybody, ADMIN: t.admins, OWNER: t.onlyOwner, ...say.joinRules }, value) ?? value;
+  if (['name', 'announcement', 'description', 'rules', 'question', 'tags'].includes(setting)) return value;
+  return wordFor({ true: say.on, false: say.off, MEMBER: t.everybody, ADMIN: t.admins, OWNER: t.onlyOwner, ...say.values }, value) ?? value;
 }
 
 /** wordsOf has all the words of a message. Its files are gone with it. */

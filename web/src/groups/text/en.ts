@@ -86,10 +86,11 @@ export const en = {
   on: 'On',
   off: 'Off',
   hows: { ADDED: 'Added', OPEN: 'Open to all', INVITATION: 'By invitation', LINK: 'By a link', APPROVED: 'Request approved' },
-  joinRules: { INVITED: 'By invitation', OPEN: 'Open to all', BY_REQUEST: 'By request' },
+  values: { INVITED: 'By invitation', OPEN: 'Open to all', BY_REQUEST: 'By request', HIDDEN: 'Hidden', LISTED: 'Listed', PUBLIC: 'Public' },
   settings: {
     name: 'Name', announcement: 'Announcement', history_hidden: 'Older messages are hidden', join_rule: 'Joining', withheld: 'Withheld from members',
     protected: 'Protection', signatures: 'Signatures', auto_delete_seconds: 'Auto-delete',
+    description: 'Description', rules: 'Rules', question: 'Question', tags: 'Tags', home: 'Home area', cover: 'Cover', visibility: 'Visibility',
   },
   lifted: (by: string, who: string) => `${by} lifted the restriction of ${who}`,
   acts: {

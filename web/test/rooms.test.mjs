@@ -1,0 +1,89 @@
+// A room: people come and go, and nothing that is said is kept.
+
+import assert from 'node:assert/strict';
+import { axe, barriers } from './access.test.mjs';
+import { story } from './story.mjs';
+
+/** stored runs in a page, and returns everything that it keeps on the device. */
+async function stored() {
+  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
+  const all = [{ ...localStorage }, { ...sessionStorage }];
+  for (const { name } of await indexedDB.databases()) {
+    const db = await done(indexedDB.open(name));
+    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
+    db.close();
+  }
+  return JSON.stringify(all);
+}
+
+story('three people talk in a room, one is removed, and nothing is kept', async (world) => {
+  const [ann, bob, cat] = [await world.person('Ann', { reducedMotion: 'reduce' }), await world.person('Bob'), await world.person('Cat')];
+  const presses = (p, name) => p.page.getByRole('button', { name, exact: true }).first().click();
+  const shows = (p, text) => p.page.getByText(text).first().waitFor();
+  const accessible = async () => assert.deepEqual(await ann.page.evaluate(barriers), []);
+  const newRoom = async () => {
+    await ann.chats.locator('header').getByRole('button').last().click();
+    await presses(ann, 'Room');
+  };
+  await ann.context.addInitScript({ path: axe });
+  await ann.page.reload();
+
+  await newRoom();
+  await ann.page.getByRole('textbox', { name: 'Name' }).fill('Match night');
+  await presses(ann, 'Open the room');
+  await shows(ann, 'Nothing said here is kept');
+  await ann.writes('before anybody came');
+  await ann.sees('before anybody came');
+  await presses(ann, 'Link and settings');
+  const link = new URL(await ann.page.locator('dialog .link').innerText());
+  await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Kick-off is at eight. Be kind.');
+  await presses(ann, 'Save');
+  await presses(ann, 'Close');
+
+  await bob.page.evaluate((hash) => { location.hash = hash; }, link.hash);
+  await cat.page.evaluate((hash) => { location.hash = hash; }, link.hash.replace('/room', '')); // Its number is enough.
+  for (const p of [ann, bob, cat]) await shows(p, '3 here now');
+  await shows(bob, 'Kick-off is at eight');
+  for (const [p, text] of [[ann, 'Welcome, both of you'], [bob, 'Who is in goal tonight?'], [cat, 'BUY CHEAP TICKETS']]) {
+    await p.writes(text);
+    for (const other of [ann, bob, cat]) await other.sees(text);
+  }
+  assert.deepEqual(await bob.reads(/before anybody came/), []);
+  await accessible();
+  await world.pictured(bob, 'room');
+
+  await presses(ann, 'Who is here');
+  await presses(ann, 'More: Cat');
+  await accessible();
+  await world.pictured(ann, 'room-who');
+  await presses(ann, 'Mute for 10 minutes');
+  await shows(cat, 'An admin has muted you until');
+  await presses(ann, 'Close');
+  await ann.log.getByRole('button', { name: 'Cat' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Remove and ban' }).click();
+  await shows(cat, 'an admin has removed you from this room');
+  await shows(bob, '2 here now');
+  await world.pictured(cat, 'room-removed');
+
+  await presses(ann, 'Link and settings');
+  await ann.page.getByRole('switch', { name: 'Mute everybody' }).click();
+  await shows(bob, 'can speak now');
+  await ann.page.getByRole('dialog').getByText('Removed', { exact: true }).waitFor();
+  await accessible();
+  await world.pictured(ann, 'room-settings');
+  await presses(ann, 'Close');
+
+  for (const p of [ann, bob]) assert.doesNotMatch(await p.page.evaluate(stored), /in goal|Welcome, both/);
+  assert.equal(await ann.row('Match night').count(), 0);
+  await ann.page.getByRole('link', { name: 'Leave' }).click();
+  await shows(bob, '1 here now');
+  await newRoom();
+  await ann.page.getByRole('link', { name: 'Match night' }).waitFor();
+  await world.pictured(ann, 'room-new');
+  await ann.page.getByRole('link', { name: 'Match night' }).click();
+  await shows(ann, 'Nothing has been said since you came');
+  await presses(ann, 'Link and settings');
+  await presses(ann, 'Dissolve the room');
+  await ann.page.getByRole('dialog', { name: 'Dissolve the room' }).getByRole('button', { name: 'Dissolve the room' }).click();
+  await shows(bob, 'There is no such room, or it was dissolved');
+});
