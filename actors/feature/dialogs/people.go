@@ -16,6 +16,8 @@ const (
 	// personAsks is the number of queries for one person: whether both are acquainted in the
 	// group, and their card.
 	personAsks = 2
+	// stateAsks is the number for one dialog: its state, and in a group of a tribe what the tribe denies.
+	stateAsks = 2
 )
 
 // A room is the space that a page has for dialogs, and the number of queries that it needs.
@@ -26,9 +28,9 @@ type room struct {
 
 func roomFor(people bool) room {
 	if people {
-		return room{entity.MaxPageBytes - maxPeopleBytes, 1 + personAsks}
+		return room{entity.MaxPageBytes - maxPeopleBytes, stateAsks + personAsks}
 	}
-	return room{entity.MaxPageBytes, 1}
+	return room{entity.MaxPageBytes, stateAsks}
 }
 
 // peopleIn returns the cards of the people whom dialogs name, beginning with the caller's own.
