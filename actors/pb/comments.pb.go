@@ -122,7 +122,7 @@ func (x PostNotice_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PostNotice_Why.Descriptor instead.
 func (PostNotice_Why) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30, 0}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34, 0}
 }
 
 // A CommentItem is a comment as one reader sees it.
@@ -1039,6 +1039,174 @@ func (*EndThreadsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{16}
 }
 
+type ClearThreadsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`     // User number.
+	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Seq of a post.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearThreadsRequest) Reset() {
+	*x = ClearThreadsRequest{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadsRequest) ProtoMessage() {}
+
+func (x *ClearThreadsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadsRequest.ProtoReflect.Descriptor instead.
+func (*ClearThreadsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ClearThreadsRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *ClearThreadsRequest) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+type ClearThreadsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearThreadsResponse) Reset() {
+	*x = ClearThreadsResponse{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearThreadsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearThreadsResponse) ProtoMessage() {}
+
+func (x *ClearThreadsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearThreadsResponse.ProtoReflect.Descriptor instead.
+func (*ClearThreadsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{18}
+}
+
+type ClearCommentsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearCommentsRequest) Reset() {
+	*x = ClearCommentsRequest{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearCommentsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearCommentsRequest) ProtoMessage() {}
+
+func (x *ClearCommentsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearCommentsRequest.ProtoReflect.Descriptor instead.
+func (*ClearCommentsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ClearCommentsRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type ClearCommentsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearCommentsResponse) Reset() {
+	*x = ClearCommentsResponse{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearCommentsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearCommentsResponse) ProtoMessage() {}
+
+func (x *ClearCommentsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearCommentsResponse.ProtoReflect.Descriptor instead.
+func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
+}
+
 type UnlistCommentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1049,7 +1217,7 @@ type UnlistCommentsRequest struct {
 
 func (x *UnlistCommentsRequest) Reset() {
 	*x = UnlistCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1229,7 @@ func (x *UnlistCommentsRequest) String() string {
 func (*UnlistCommentsRequest) ProtoMessage() {}
 
 func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1242,7 @@ func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsRequest.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UnlistCommentsRequest) GetFrom() uint64 {
@@ -1099,7 +1267,7 @@ type UnlistCommentsResponse struct {
 
 func (x *UnlistCommentsResponse) Reset() {
 	*x = UnlistCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1279,7 @@ func (x *UnlistCommentsResponse) String() string {
 func (*UnlistCommentsResponse) ProtoMessage() {}
 
 func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1292,7 @@ func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsResponse.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
 }
 
 type AnnounceCommentsRequest struct {
@@ -1135,7 +1303,7 @@ type AnnounceCommentsRequest struct {
 
 func (x *AnnounceCommentsRequest) Reset() {
 	*x = AnnounceCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1315,7 @@ func (x *AnnounceCommentsRequest) String() string {
 func (*AnnounceCommentsRequest) ProtoMessage() {}
 
 func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1328,7 @@ func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
 type AnnounceCommentsResponse struct {
@@ -1171,7 +1339,7 @@ type AnnounceCommentsResponse struct {
 
 func (x *AnnounceCommentsResponse) Reset() {
 	*x = AnnounceCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1351,7 @@ func (x *AnnounceCommentsResponse) String() string {
 func (*AnnounceCommentsResponse) ProtoMessage() {}
 
 func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1364,7 @@ func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
 type NotifyOfPostRequest struct {
@@ -1211,7 +1379,7 @@ type NotifyOfPostRequest struct {
 
 func (x *NotifyOfPostRequest) Reset() {
 	*x = NotifyOfPostRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1391,7 @@ func (x *NotifyOfPostRequest) String() string {
 func (*NotifyOfPostRequest) ProtoMessage() {}
 
 func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1404,7 @@ func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostRequest.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NotifyOfPostRequest) GetUserId() string {
@@ -1275,7 +1443,7 @@ type NotifyOfPostResponse struct {
 
 func (x *NotifyOfPostResponse) Reset() {
 	*x = NotifyOfPostResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1455,7 @@ func (x *NotifyOfPostResponse) String() string {
 func (*NotifyOfPostResponse) ProtoMessage() {}
 
 func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1468,7 @@ func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostResponse.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
 // ThreadOpened is the first event of a thread. Nobody receives it.
@@ -1312,7 +1480,7 @@ type ThreadOpened struct {
 
 func (x *ThreadOpened) Reset() {
 	*x = ThreadOpened{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1492,7 @@ func (x *ThreadOpened) String() string {
 func (*ThreadOpened) ProtoMessage() {}
 
 func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1505,7 @@ func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadOpened.ProtoReflect.Descriptor instead.
 func (*ThreadOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
 // Commented says that comments were written, edited or deleted. A thread sends it at most once a second.
@@ -1353,7 +1521,7 @@ type Commented struct {
 
 func (x *Commented) Reset() {
 	*x = Commented{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1533,7 @@ func (x *Commented) String() string {
 func (*Commented) ProtoMessage() {}
 
 func (x *Commented) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1546,7 @@ func (x *Commented) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commented.ProtoReflect.Descriptor instead.
 func (*Commented) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Commented) GetTotal() uint32 {
@@ -1405,7 +1573,7 @@ type ActivityChanged struct {
 
 func (x *ActivityChanged) Reset() {
 	*x = ActivityChanged{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1585,7 @@ func (x *ActivityChanged) String() string {
 func (*ActivityChanged) ProtoMessage() {}
 
 func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1598,7 @@ func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityChanged.ProtoReflect.Descriptor instead.
 func (*ActivityChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ActivityChanged) GetUnread() uint32 {
@@ -1457,7 +1625,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1637,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1650,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Thread) GetTotal() uint32 {
@@ -1554,7 +1722,7 @@ type Comment struct {
 
 func (x *Comment) Reset() {
 	*x = Comment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1734,7 @@ func (x *Comment) String() string {
 func (*Comment) ProtoMessage() {}
 
 func (x *Comment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1747,7 @@ func (x *Comment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comment.ProtoReflect.Descriptor instead.
 func (*Comment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Comment) GetParent() uint64 {
@@ -1620,7 +1788,7 @@ type ListedComment struct {
 
 func (x *ListedComment) Reset() {
 	*x = ListedComment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1800,7 @@ func (x *ListedComment) String() string {
 func (*ListedComment) ProtoMessage() {}
 
 func (x *ListedComment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1813,7 @@ func (x *ListedComment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedComment.ProtoReflect.Descriptor instead.
 func (*ListedComment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
 }
 
 // A DiscussedPost has a thread.
@@ -1657,7 +1825,7 @@ type DiscussedPost struct {
 
 func (x *DiscussedPost) Reset() {
 	*x = DiscussedPost{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1837,7 @@ func (x *DiscussedPost) String() string {
 func (*DiscussedPost) ProtoMessage() {}
 
 func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1850,7 @@ func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscussedPost.ProtoReflect.Descriptor instead.
 func (*DiscussedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
 }
 
 // A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments.
@@ -1699,7 +1867,7 @@ type PostNotice struct {
 
 func (x *PostNotice) Reset() {
 	*x = PostNotice{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1879,7 @@ func (x *PostNotice) String() string {
 func (*PostNotice) ProtoMessage() {}
 
 func (x *PostNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1892,7 @@ func (x *PostNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice.ProtoReflect.Descriptor instead.
 func (*PostNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PostNotice) GetConversationId() uint64 {
@@ -1829,7 +1997,14 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x11EndThreadsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x14\n" +
-	"\x12EndThreadsResponse\"E\n" +
+	"\x12EndThreadsResponse\"A\n" +
+	"\x13ClearThreadsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x16\n" +
+	"\x06before\x18\x02 \x01(\x04R\x06before\"\x16\n" +
+	"\x14ClearThreadsResponse\"*\n" +
+	"\x14ClearCommentsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x17\n" +
+	"\x15ClearCommentsResponse\"E\n" +
 	"\x15UnlistCommentsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
@@ -1876,7 +2051,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
 	"\aREPLIED\x10\x02\x12\r\n" +
-	"\tMENTIONED\x10\x03:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xef\a\n" +
+	"\tMENTIONED\x10\x03:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\x9d\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12L\n" +
@@ -1886,7 +2061,9 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x05Begun\x12\x1b.kith.v1.ThreadBegunRequest\x1a\x1c.kith.v1.ThreadBegunResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12S\n" +
 	"\x06Review\x12\x1c.kith.v1.ReviewThreadRequest\x1a\x1d.kith.v1.ReviewThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
-	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
+	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
+	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Q\n" +
@@ -1906,7 +2083,7 @@ func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),   // 0: kith.v1.ListCommentsRequest.Order
 	(PostNotice_Why)(0),              // 1: kith.v1.PostNotice.Why
@@ -1927,27 +2104,31 @@ var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(*ReviewThreadResponse)(nil),     // 16: kith.v1.ReviewThreadResponse
 	(*EndThreadsRequest)(nil),        // 17: kith.v1.EndThreadsRequest
 	(*EndThreadsResponse)(nil),       // 18: kith.v1.EndThreadsResponse
-	(*UnlistCommentsRequest)(nil),    // 19: kith.v1.UnlistCommentsRequest
-	(*UnlistCommentsResponse)(nil),   // 20: kith.v1.UnlistCommentsResponse
-	(*AnnounceCommentsRequest)(nil),  // 21: kith.v1.AnnounceCommentsRequest
-	(*AnnounceCommentsResponse)(nil), // 22: kith.v1.AnnounceCommentsResponse
-	(*NotifyOfPostRequest)(nil),      // 23: kith.v1.NotifyOfPostRequest
-	(*NotifyOfPostResponse)(nil),     // 24: kith.v1.NotifyOfPostResponse
-	(*ThreadOpened)(nil),             // 25: kith.v1.ThreadOpened
-	(*Commented)(nil),                // 26: kith.v1.Commented
-	(*ActivityChanged)(nil),          // 27: kith.v1.ActivityChanged
-	(*Thread)(nil),                   // 28: kith.v1.Thread
-	(*Comment)(nil),                  // 29: kith.v1.Comment
-	(*ListedComment)(nil),            // 30: kith.v1.ListedComment
-	(*DiscussedPost)(nil),            // 31: kith.v1.DiscussedPost
-	(*PostNotice)(nil),               // 32: kith.v1.PostNotice
-	(*Content)(nil),                  // 33: kith.v1.Content
+	(*ClearThreadsRequest)(nil),      // 19: kith.v1.ClearThreadsRequest
+	(*ClearThreadsResponse)(nil),     // 20: kith.v1.ClearThreadsResponse
+	(*ClearCommentsRequest)(nil),     // 21: kith.v1.ClearCommentsRequest
+	(*ClearCommentsResponse)(nil),    // 22: kith.v1.ClearCommentsResponse
+	(*UnlistCommentsRequest)(nil),    // 23: kith.v1.UnlistCommentsRequest
+	(*UnlistCommentsResponse)(nil),   // 24: kith.v1.UnlistCommentsResponse
+	(*AnnounceCommentsRequest)(nil),  // 25: kith.v1.AnnounceCommentsRequest
+	(*AnnounceCommentsResponse)(nil), // 26: kith.v1.AnnounceCommentsResponse
+	(*NotifyOfPostRequest)(nil),      // 27: kith.v1.NotifyOfPostRequest
+	(*NotifyOfPostResponse)(nil),     // 28: kith.v1.NotifyOfPostResponse
+	(*ThreadOpened)(nil),             // 29: kith.v1.ThreadOpened
+	(*Commented)(nil),                // 30: kith.v1.Commented
+	(*ActivityChanged)(nil),          // 31: kith.v1.ActivityChanged
+	(*Thread)(nil),                   // 32: kith.v1.Thread
+	(*Comment)(nil),                  // 33: kith.v1.Comment
+	(*ListedComment)(nil),            // 34: kith.v1.ListedComment
+	(*DiscussedPost)(nil),            // 35: kith.v1.DiscussedPost
+	(*PostNotice)(nil),               // 36: kith.v1.PostNotice
+	(*Content)(nil),                  // 37: kith.v1.Content
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
-	33, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
+	37, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
 	0,  // 1: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
 	2,  // 2: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
-	32, // 3: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
+	36, // 3: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
 	2,  // 4: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
 	1,  // 5: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
 	1,  // 6: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
@@ -1959,22 +2140,26 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	13, // 12: kith.v1.Comments.Begun:input_type -> kith.v1.ThreadBegunRequest
 	15, // 13: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
 	17, // 14: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
-	19, // 15: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
-	21, // 16: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	23, // 17: kith.v1.Comments.Notify:input_type -> kith.v1.NotifyOfPostRequest
-	4,  // 18: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
-	6,  // 19: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	8,  // 20: kith.v1.Comments.Activity:output_type -> kith.v1.ActivityResponse
-	10, // 21: kith.v1.Comments.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
-	12, // 22: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
-	14, // 23: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
-	16, // 24: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
-	18, // 25: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
-	20, // 26: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
-	22, // 27: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	24, // 28: kith.v1.Comments.Notify:output_type -> kith.v1.NotifyOfPostResponse
-	18, // [18:29] is the sub-list for method output_type
-	7,  // [7:18] is the sub-list for method input_type
+	19, // 15: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
+	21, // 16: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
+	23, // 17: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
+	25, // 18: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
+	27, // 19: kith.v1.Comments.Notify:input_type -> kith.v1.NotifyOfPostRequest
+	4,  // 20: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
+	6,  // 21: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
+	8,  // 22: kith.v1.Comments.Activity:output_type -> kith.v1.ActivityResponse
+	10, // 23: kith.v1.Comments.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
+	12, // 24: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
+	14, // 25: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
+	16, // 26: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
+	18, // 27: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
+	20, // 28: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
+	22, // 29: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
+	24, // 30: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
+	26, // 31: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
+	28, // 32: kith.v1.Comments.Notify:output_type -> kith.v1.NotifyOfPostResponse
+	20, // [20:33] is the sub-list for method output_type
+	7,  // [7:20] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
 	7,  // [7:7] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
@@ -1993,7 +2178,7 @@ func file_actors_feature_comments_comments_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   31,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
