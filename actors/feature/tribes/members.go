@@ -33,15 +33,6 @@ var (
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
 
-var arrivals = [...]pb.TribeRecord_What{
-	pb.Admission_HOW_UNSPECIFIED: pb.TribeRecord_FOUNDED,
-	pb.Admission_ADDED:           pb.TribeRecord_ADDED,
-	pb.Admission_OPEN:            pb.TribeRecord_JOINED,
-	pb.Admission_INVITATION:      pb.TribeRecord_INVITED,
-	pb.Admission_LINK:            pb.TribeRecord_LINKED,
-	pb.Admission_APPROVED:        pb.TribeRecord_APPROVED,
-}
-
 // entered runs when people come into a tribe or one of its groups, by whichever door.
 func entered(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
@@ -59,7 +50,7 @@ func entered(tx *entity.Tx, users []string, by uint32) error {
 			}
 		}
 		tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
-		record(tx, m.Number, &pb.TribeRecord{What: arrivals[m.How], By: by})
+		record(tx, m.Number, &pb.TribeRecord{What: arrival(m.How), By: by})
 		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
 	}
 	return nil
@@ -76,6 +67,17 @@ func requireRoom(tx *entity.Tx, id string, founds bool) error {
 		return entity.Errorf(entity.TooLarge, "you can be in at most %d tribes; leave one first", maxJoined.Of(tx))
 	}
 	return nil
+}
+
+func arrival(how pb.Admission_How) pb.TribeRecord_What {
+	return [...]pb.TribeRecord_What{
+		pb.Admission_HOW_UNSPECIFIED: pb.TribeRecord_FOUNDED,
+		pb.Admission_ADDED:           pb.TribeRecord_ADDED,
+		pb.Admission_OPEN:            pb.TribeRecord_JOINED,
+		pb.Admission_INVITATION:      pb.TribeRecord_INVITED,
+		pb.Admission_LINK:            pb.TribeRecord_LINKED,
+		pb.Admission_APPROVED:        pb.TribeRecord_APPROVED,
+	}[how]
 }
 
 func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
