@@ -38,7 +38,9 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 	entity.Command(setAttribute),
 	entity.Query(listAttributes),
 }, Trial: entity.Trial{
-	Values: map[string][]string{"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}},
+	Values: map[string][]string{
+		"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}, "priority": {"PRIORITY_UNSPECIFIED", "LOW"},
+	},
 }}
 
 var ownRooms = entity.TableBy[pb.OwnRoomKey]()
