@@ -11,17 +11,17 @@ import (
 	"kith/actors/pb"
 )
 
-// crowd stands for the gateway: everybody is in every room.
-type crowd struct{}
+// everywhere stands for the gateway: everybody is in every room.
+type everywhere struct{}
 
-func (crowd) Inside(entity.Ref, uint64) bool                       { return true }
-func (crowd) Guests(entity.Ref, uint64, int) ([]entity.Guest, int) { return nil, 0 }
+func (everywhere) Inside(entity.Ref, uint64) bool                       { return true }
+func (everywhere) Guests(entity.Ref, uint64, int) ([]entity.Guest, int) { return nil, 0 }
 
 // BenchmarkRoom measures what is said in a room beside a message to a group, through the real host and store, one at a
 // time. Nobody listens: BenchmarkPublished in package session measures that.
 func BenchmarkRoom(b *testing.B) {
 	w := newLoginServer(b, 0)
-	w.host.Guests = crowd{}
+	w.host.Guests = everywhere{}
 	number, _ := w.host.Tenant(tenant)
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
 		entity.PolicyKeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.

@@ -89,4 +89,5 @@ func TestNoFileHasWhatWasSaidInARoom(t *testing.T) {
 		}
 	}
 	must(t, s.run())
+	bob.refused(t, "denied", "Rooms.Get", object{"conversation_id": room})
 }
