@@ -48,7 +48,7 @@ async function save(old: GetTribeResponse | undefined, now: Fields, cover: File 
 function Form({ old }: { old?: GetTribeResponse }) {
   const fields = useSignal(fieldsOf(old));
   const cover = useSignal<File | null | undefined>(undefined); // null: the old one goes.
-  const [busy, wrong] = [useSignal(false), useSignal('')];
+  const [busy, locating, wrong] = [useSignal(false), useSignal(false), useSignal('')];
   const now = fields.value;
   const set = (what: Partial<Fields>) => { [fields.value, wrong.value] = [{ ...fields.value, ...what }, '']; };
   const submit = async (e: Event) => {
@@ -65,7 +65,12 @@ function Form({ old }: { old?: GetTribeResponse }) {
   };
   const choose = () => askFor('image/*', false, async ([file]) => { if ((await examine(file!)).kind === 'picture') cover.value = file; else wrong.value = ofFiles.noPicture; });
   const locate = async (on: boolean) => {
-    try { set({ home: on ? await (await import('./home.ts')).here() : '' }); } catch { set({}); wrong.value = say.noFix; }
+    locating.value = on;
+    if (!on) return set({ home: '' });
+    const home = await import('./home.ts').then((m) => m.here()).catch(() => '');
+    if (!locating.value) return; // They have turned it off meanwhile.
+    set({ home });
+    [locating.value, wrong.value] = [false, home ? '' : say.noFix];
   };
   const field = (key: keyof typeof longest, name: string, rows?: number) => {
     const input = { dir: 'auto' as const, maxLength: longest[key], value: now[key], onInput: (e: Event) => set({ [key]: (e.currentTarget as HTMLInputElement).value }) };
@@ -87,10 +92,10 @@ function Form({ old }: { old?: GetTribeResponse }) {
             {visibilities.map((v) => <Radio key={v} group="visibility" name={say.visibilities[v]} hint={say.visibilitySays[v]} on={now.visibility === v} choose={() => set({ visibility: v, join_rule: joinRules[v][0] })} />)}
             <Choice<JoinRule> name={say.howToJoin} now={now.join_rule} among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])} set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })} />
             {now.join_rule === 'BY_REQUEST' && <li>{field('question', say.questionField)}</li>}
-            <Switch name={say.home} hint={say.homeSays} on={Boolean(now.home)} set={(on) => void locate(on)} />
+            <Switch name={say.home} hint={say.homeSays} on={Boolean(now.home) || locating.value} set={(on) => void locate(on)} />
           </ul>
         </>}
-        <footer class="ends"><p class="small wrong grow" role="alert">{wrong.value}</p><button class="button main" disabled={!open.value || now.name.trim().length < 2} aria-disabled={busy.value}>{old ? t.save : t.create}</button></footer>
+        <footer class="ends"><p class="small wrong grow" role="alert">{wrong.value}</p><button class="button main" disabled={!open.value || locating.value || now.name.trim().length < 2} aria-disabled={busy.value}>{old ? t.save : t.create}</button></footer>
       </form>
     </Sheet>
   );

@@ -10,7 +10,7 @@ import { openOwn } from '../people/follows.ts';
 import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
-import { brief, number, t } from '../text/all.ts';
+import { number, t } from '../text/all.ts';
 import { activity } from './activity.ts';
 import { cards } from './own.ts';
 import { later, TribeFace } from './parts.tsx';
@@ -67,7 +67,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
     <a href={toTribe(d.conversation_id!)} data-item tabIndex={-1}>
       <TribeFace tribe={card} />
       <span class="two">
-        <span><b class="name cut" dir="auto">{card.name}</b>{isMuted(d) && <Icon name="quiet" small />}{d.state?.last && <time>{brief(d.state.last.at!)}</time>}</span>
+        <span><b class="name cut" dir="auto">{card.name}</b>{isMuted(d) && <Icon name="quiet" small />}</span>
         <span><span class="say cut">{card.ends_at ? say.dissolved : t.members(d.info?.members ?? 0)}</span><Unread dialog={d} /></span>
       </span>
     </a>
