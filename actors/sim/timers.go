@@ -219,6 +219,9 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
+	if refused != nil && (t.forum.frozen || t.forum.under != nil) {
+		return // A tribe may have denied it.
+	}
 	if may && refused != nil && !replies || !may && refused == nil {
 		o.w.fail("%s: scheduled message of %s: sent = %v (%v), but may send = %v", t.ref, user, refused == nil, refused, may)
 	}
@@ -233,7 +236,7 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.MessageSent:
 		t.later.ends[e.Seq] = ending{e.At, e.At, int64(t.later.kept) * 1000, e.At}
 	case *pb.MessagesExpired:
-		if t.pair.clearing != nil {
+		if t.pair.clearing != nil || t.dissolved != 0 && (t.forum.tribe || t.forum.post != 0) {
 			return
 		}
 		life := entity.MessageLife.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
@@ -301,7 +304,7 @@ func (o *oracle) words() map[string]bool {
 	}
 	all := map[string]bool{}
 	note := func(c *pb.Content) {
-		for _, text := range word.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption(), -1) {
+		for _, text := range word.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(), -1) {
 			all[text] = true
 		}
 	}
@@ -436,7 +439,11 @@ func (d *driver) findGone() {
 	readable := d.w.check.oracle.words()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
-		if table, _ := d.w.reg.TableOf([]byte(key)); table == "AdminLogRow" {
+		table, _ := d.w.reg.TableOf([]byte(key))
+		if table == "CaseCopy" { // A case keeps what was reported.
+			continue
+		}
+		if table == "AdminLogRow" {
 			row := &pb.AdminLogRow{}
 			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
 			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(d.w.core.Now(), row.Act); problem != "" {

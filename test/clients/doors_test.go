@@ -169,6 +169,16 @@ var trials = []trial{
 	}, "ok ok ok ok not_found"},
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
 	{"Polls.Close", poll(nil), "ok ok denied not_found not_found"},
+	{"Tribes.Get", of(nil), "invalid invalid invalid not_found not_found"}, // A group is no tribe.
+	{"Tribes.Change", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Tribes.Dissolve", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Tribes.Restore", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Tribes.Records", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Tribes.Groups", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Tribes.RemoveGroup", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Reports.Send", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Reports.List", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Reports.Decide", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Posts.List", of(nil), "ok ok ok ok ok"}, // A group has no posts.
 	{"Posts.Get", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Posts.Change", about("edit", nil), "not_found not_found not_found not_found not_found"},

@@ -110,6 +110,9 @@ func requireAdmin(tx *entity.Tx) error {
 	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
 		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
 	}
+	if conversation.Of(tx).Under != 0 {
+		return entity.Errorf(entity.Invalid, "a group of a tribe is only for its members, so it cannot be on the map")
+	}
 	return conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS)
 }
 
