@@ -24,7 +24,6 @@ type law struct {
 	bannedUntil  map[string]int64           // by user id; 0: for ever
 	withheld     []pb.Right_Kind
 	lastRole     uint32
-	tribe        bool
 	link         string          // the token of the latest link
 	originals    map[string]bool // texts that the admin log may have
 }
@@ -108,7 +107,12 @@ func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
 	case *pb.CreateInviteLinkRequest:
 		l.link = reply.(*pb.CreateInviteLinkResponse).Link.Token
 	case *pb.CreateTribeRequest:
-		l.tribe = true
+		l.lastRole, l.withheld = 1, req.Permissions.GetWithheld()
+		l.roles[1] = &pb.CustomRole{Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES, pb.Right_BAN}} // And others, which do not matter here.
+	case *pb.ChangeTribeRequest:
+		if len(req.Permissions.GetWithheld()) > 0 {
+			l.withheld = req.Permissions.GetWithheld()
+		}
 	case *pb.CreateGroupRequest:
 		l.withheld = req.Permissions.GetWithheld()
 	case *pb.ChangeGroupRequest:
@@ -125,7 +129,7 @@ func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
 // keepsOriginal notes the texts of a message that is edited or revoked, if the admin log may keep them.
 func (t *talk) keepsOriginal(seq uint64, after *pb.Content) {
 	_, copied := t.copies[seq]
-	if !t.group || !t.large && !t.channel && !t.law.tribe || copied || t.later.ends[seq].kept != 0 || t.said[seq] == nil {
+	if !t.group || !t.large && !t.channel && !t.forum.tribe || copied || t.later.ends[seq].kept != 0 || t.said[seq] == nil {
 		return
 	}
 	raw, _ := proto.Marshal(&pb.AdminAct{Before: t.said[seq].content, After: after}) // It was marshalled before.

@@ -102,7 +102,7 @@ func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedR
 
 // quote runs on a thread or a group.
 func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
-	if _, err := conversation.RequireReader(v); err != nil || conversation.Of(v).GetUnder() != req.TribeId {
+	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetUnder() != req.TribeId {
 		return nil, conversation.NotHere()
 	}
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
@@ -114,7 +114,11 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedRespo
 
 // copyOf completes a case about a message of this conversation.
 func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, error) {
-	event, message, err := conversation.Message(v, about.Seq)
+	read := conversation.Message
+	if about.Kind == pb.ReportCase_POST {
+		read = conversation.Post // Also for strangers.
+	}
+	event, message, err := read(v, about.Seq)
 	switch {
 	case err != nil:
 		return nil, err
