@@ -42,7 +42,8 @@ func (d *driver) signIn() {
 		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
 		&pb.RotateRequest{Login: first.Id},
 		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
-		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+d.pick(" then", " now")), NumberLost: true},
+		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" then"), NumberLost: true},
+		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" now"), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
 		&pb.EnterRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), TakeBack: true, Replaces: d.pick(signers...)},
 	}
