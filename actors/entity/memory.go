@@ -243,6 +243,9 @@ func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*
 		if len(keys) > 0 && keys[0] == string(key) || inCuts(cuts, key) {
 			return true // It is replaced, and yielded above, or deleted.
 		}
+		if val == nil { // The store may return that for an empty row, and a slot without a value is a row that does not exist.
+			val = []byte{}
+		}
 		stopped = !yield(key, &slot{val: val})
 		return !stopped
 	})
