@@ -101,6 +101,9 @@ func (d *driver) revisit() {
 			if method == methods[0] {
 				talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.Mark) == 0 })
 				if len(talks) == 0 {
+					if d.choose(d.talks()) { // For the next time.
+						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.talk.ref.ID, Question: "where?", Options: []string{"here", "there"}})
+					}
 					break
 				}
 				d.talk = talks[d.w.rng.IntN(len(talks))]
