@@ -38,6 +38,11 @@ var (
 // of the change: only those who can read that event see the entry. The person in it must have a row that leads here.
 func Audit(tx *entity.Tx, act *pb.AdminAct) { audit(tx, &pb.AdminLogRow{Act: act}) }
 
+// AuditBelow is Audit for a tell that says what its caller has done under this tribe.
+func AuditBelow(tx *entity.Tx, act *pb.AdminAct) {
+	audit(tx, &pb.AdminLogRow{Act: act, By: person(tx, tx.Caller()).GetNumber()})
+}
+
 // AuditSetting notes that a setting has changed, if it has.
 func AuditSetting(tx *entity.Tx, name, from, to string) {
 	if from != to {

@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// What a member may do is decided here and nowhere else. Their rank (member, admin or owner) and their
+// What a member may do is decided here. Their rank (member, admin or owner) and their
 // custom roles give them rights. Custom roles, restrictions and the tribe above take rights away, and a denial
 // always wins. Nothing is denied to the owner, except by the tribe above.
 

@@ -123,7 +123,7 @@
 //   - Use tx.Now() as the only clock. Do not use goroutines, random numbers or map order.
 //   - RequireMember accepts current members. RequireReader also accepts people who have left:
 //     they may read the messages of their time. Others get conversation.NotHere.
-//   - Never compare roles: ask conversation.Require, or Can, for a right. In the comments under a post,
+//   - To allow something, ask conversation.Require or Can for a right, and do not compare ranks. In the comments under a post,
 //     RequireMember refuses everybody, so only commands that need a right work there.
 //   - A post may be hidden from a member. Read messages only through the caller's Reach, and put nothing of one into
 //     an event unless conversation.AllMayRead says so.

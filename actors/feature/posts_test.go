@@ -174,3 +174,18 @@ func TestABanThatDeletesMessagesDeletesCommentsUnderAllPosts(t *testing.T) {
 		t.Errorf("%d of their comments are left, and %d of another member's 45", d.rowsWith("canary"), d.rowsWith("stays"))
 	}
 }
+
+func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
+	d := newDiscussion(t, 3)
+	seq := d.send(d.people[1], d.tribe, "harmless")
+	report := &pb.SendReportRequest{ConversationId: d.tribe, Seq: seq, Reason: 1}
+	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
+	do[*pb.EditResponse](d.server, d.people[1], "Messages.Edit", &pb.EditRequest{ConversationId: d.tribe, Seq: seq, Content: say("abuse")})
+	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
+	do[*pb.LeaveResponse](d.server, d.people[1], "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
+	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, UserId: d.people[1].User, Reason: 1})
+	all := do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases
+	if len(all) != 3 || all[1].Content.GetText().GetText() != "abuse" {
+		t.Errorf("the cases are %v, want one for each version, and one about the person who has left", all)
+	}
+}

@@ -48,6 +48,7 @@ const (
 	AdminAct_DELETED          AdminAct_What = 21 // seq, before
 	AdminAct_ALL_DELETED      AdminAct_What = 22 // All messages of the person. Their texts are not kept.
 	AdminAct_REPORT_DECIDED   AdminAct_What = 23 // name: what was decided.
+	AdminAct_COMMENT_DELETED  AdminAct_What = 24 // Of the person. seq: its post. Its text is not kept.
 )
 
 // Enum value maps for AdminAct_What.
@@ -77,6 +78,7 @@ var (
 		21: "DELETED",
 		22: "ALL_DELETED",
 		23: "REPORT_DECIDED",
+		24: "COMMENT_DELETED",
 	}
 	AdminAct_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED": 0,
@@ -103,6 +105,7 @@ var (
 		"DELETED":          21,
 		"ALL_DELETED":      22,
 		"REPORT_DECIDED":   23,
+		"COMMENT_DELETED":  24,
 	}
 )
 
@@ -409,7 +412,7 @@ var File_actors_conversation_audit_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xd2\x06\n" +
+	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe7\x06\n" +
 	"\bAdminAct\x12*\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x16.kith.v1.AdminAct.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -426,7 +429,7 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\x03how\x18\f \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x12\x10\n" +
 	"\x03seq\x18\r \x01(\x04R\x03seq\x12(\n" +
 	"\x06before\x18\x0e \x01(\v2\x10.kith.v1.ContentR\x06before\x12&\n" +
-	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\"\x87\x03\n" +
+	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\"\x9c\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -459,7 +462,8 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\x06EDITED\x10\x14\x12\v\n" +
 	"\aDELETED\x10\x15\x12\x0f\n" +
 	"\vALL_DELETED\x10\x16\x12\x12\n" +
-	"\x0eREPORT_DECIDED\x10\x17\"\xc1\x01\n" +
+	"\x0eREPORT_DECIDED\x10\x17\x12\x13\n" +
+	"\x0fCOMMENT_DELETED\x10\x18\"\xc1\x01\n" +
 	"\vAdminLogRow\x12#\n" +
 	"\x03act\x18\x01 \x01(\v2\x11.kith.v1.AdminActR\x03act\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x12\n" +

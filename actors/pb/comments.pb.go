@@ -122,7 +122,7 @@ func (x PostNotice_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PostNotice_Why.Descriptor instead.
 func (PostNotice_Why) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{36, 0}
 }
 
 // A CommentItem is a comment as one reader sees it.
@@ -1207,6 +1207,94 @@ func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
 }
 
+type CommentDeletedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the post.
+	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // Number of the comment's author.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommentDeletedRequest) Reset() {
+	*x = CommentDeletedRequest{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommentDeletedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommentDeletedRequest) ProtoMessage() {}
+
+func (x *CommentDeletedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommentDeletedRequest.ProtoReflect.Descriptor instead.
+func (*CommentDeletedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *CommentDeletedRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *CommentDeletedRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type CommentDeletedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommentDeletedResponse) Reset() {
+	*x = CommentDeletedResponse{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommentDeletedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommentDeletedResponse) ProtoMessage() {}
+
+func (x *CommentDeletedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommentDeletedResponse.ProtoReflect.Descriptor instead.
+func (*CommentDeletedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
+}
+
 type UnlistCommentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1217,7 +1305,7 @@ type UnlistCommentsRequest struct {
 
 func (x *UnlistCommentsRequest) Reset() {
 	*x = UnlistCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1317,7 @@ func (x *UnlistCommentsRequest) String() string {
 func (*UnlistCommentsRequest) ProtoMessage() {}
 
 func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1330,7 @@ func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsRequest.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UnlistCommentsRequest) GetFrom() uint64 {
@@ -1267,7 +1355,7 @@ type UnlistCommentsResponse struct {
 
 func (x *UnlistCommentsResponse) Reset() {
 	*x = UnlistCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1367,7 @@ func (x *UnlistCommentsResponse) String() string {
 func (*UnlistCommentsResponse) ProtoMessage() {}
 
 func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1380,7 @@ func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsResponse.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
 type AnnounceCommentsRequest struct {
@@ -1303,7 +1391,7 @@ type AnnounceCommentsRequest struct {
 
 func (x *AnnounceCommentsRequest) Reset() {
 	*x = AnnounceCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1315,7 +1403,7 @@ func (x *AnnounceCommentsRequest) String() string {
 func (*AnnounceCommentsRequest) ProtoMessage() {}
 
 func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1328,7 +1416,7 @@ func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
 type AnnounceCommentsResponse struct {
@@ -1339,7 +1427,7 @@ type AnnounceCommentsResponse struct {
 
 func (x *AnnounceCommentsResponse) Reset() {
 	*x = AnnounceCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1439,7 @@ func (x *AnnounceCommentsResponse) String() string {
 func (*AnnounceCommentsResponse) ProtoMessage() {}
 
 func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1452,7 @@ func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
 type NotifyOfPostRequest struct {
@@ -1379,7 +1467,7 @@ type NotifyOfPostRequest struct {
 
 func (x *NotifyOfPostRequest) Reset() {
 	*x = NotifyOfPostRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1479,7 @@ func (x *NotifyOfPostRequest) String() string {
 func (*NotifyOfPostRequest) ProtoMessage() {}
 
 func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1492,7 @@ func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostRequest.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NotifyOfPostRequest) GetUserId() string {
@@ -1443,7 +1531,7 @@ type NotifyOfPostResponse struct {
 
 func (x *NotifyOfPostResponse) Reset() {
 	*x = NotifyOfPostResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1543,7 @@ func (x *NotifyOfPostResponse) String() string {
 func (*NotifyOfPostResponse) ProtoMessage() {}
 
 func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1556,7 @@ func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyOfPostResponse.ProtoReflect.Descriptor instead.
 func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
 // ThreadOpened is the first event of a thread. Nobody receives it.
@@ -1480,7 +1568,7 @@ type ThreadOpened struct {
 
 func (x *ThreadOpened) Reset() {
 	*x = ThreadOpened{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1580,7 @@ func (x *ThreadOpened) String() string {
 func (*ThreadOpened) ProtoMessage() {}
 
 func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1593,7 @@ func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadOpened.ProtoReflect.Descriptor instead.
 func (*ThreadOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
 // Commented says that comments were written, edited or deleted. A thread sends it at most once a second.
@@ -1521,7 +1609,7 @@ type Commented struct {
 
 func (x *Commented) Reset() {
 	*x = Commented{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1621,7 @@ func (x *Commented) String() string {
 func (*Commented) ProtoMessage() {}
 
 func (x *Commented) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1634,7 @@ func (x *Commented) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commented.ProtoReflect.Descriptor instead.
 func (*Commented) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Commented) GetTotal() uint32 {
@@ -1573,7 +1661,7 @@ type ActivityChanged struct {
 
 func (x *ActivityChanged) Reset() {
 	*x = ActivityChanged{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1673,7 @@ func (x *ActivityChanged) String() string {
 func (*ActivityChanged) ProtoMessage() {}
 
 func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1686,7 @@ func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityChanged.ProtoReflect.Descriptor instead.
 func (*ActivityChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ActivityChanged) GetUnread() uint32 {
@@ -1625,7 +1713,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1725,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1738,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Thread) GetTotal() uint32 {
@@ -1722,7 +1810,7 @@ type Comment struct {
 
 func (x *Comment) Reset() {
 	*x = Comment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1734,7 +1822,7 @@ func (x *Comment) String() string {
 func (*Comment) ProtoMessage() {}
 
 func (x *Comment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1747,7 +1835,7 @@ func (x *Comment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comment.ProtoReflect.Descriptor instead.
 func (*Comment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Comment) GetParent() uint64 {
@@ -1788,7 +1876,7 @@ type ListedComment struct {
 
 func (x *ListedComment) Reset() {
 	*x = ListedComment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1888,7 @@ func (x *ListedComment) String() string {
 func (*ListedComment) ProtoMessage() {}
 
 func (x *ListedComment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +1901,7 @@ func (x *ListedComment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedComment.ProtoReflect.Descriptor instead.
 func (*ListedComment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
 }
 
 // A DiscussedPost has a thread.
@@ -1825,7 +1913,7 @@ type DiscussedPost struct {
 
 func (x *DiscussedPost) Reset() {
 	*x = DiscussedPost{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1925,7 @@ func (x *DiscussedPost) String() string {
 func (*DiscussedPost) ProtoMessage() {}
 
 func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1938,7 @@ func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscussedPost.ProtoReflect.Descriptor instead.
 func (*DiscussedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{35}
 }
 
 // A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments.
@@ -1867,7 +1955,7 @@ type PostNotice struct {
 
 func (x *PostNotice) Reset() {
 	*x = PostNotice{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1967,7 @@ func (x *PostNotice) String() string {
 func (*PostNotice) ProtoMessage() {}
 
 func (x *PostNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1980,7 @@ func (x *PostNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice.ProtoReflect.Descriptor instead.
 func (*PostNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PostNotice) GetConversationId() uint64 {
@@ -2004,7 +2092,11 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x14ClearThreadsResponse\"*\n" +
 	"\x14ClearCommentsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x17\n" +
-	"\x15ClearCommentsResponse\"E\n" +
+	"\x15ClearCommentsResponse\"=\n" +
+	"\x15CommentDeletedRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\x04R\x04user\"\x18\n" +
+	"\x16CommentDeletedResponse\"E\n" +
 	"\x15UnlistCommentsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
@@ -2051,7 +2143,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
 	"\aREPLIED\x10\x02\x12\r\n" +
-	"\tMENTIONED\x10\x03:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\x9d\t\n" +
+	"\tMENTIONED\x10\x03:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12L\n" +
@@ -2063,7 +2155,8 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x06Review\x12\x1c.kith.v1.ReviewThreadRequest\x1a\x1d.kith.v1.ReviewThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
 	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
-	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
+	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
+	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Q\n" +
@@ -2083,7 +2176,7 @@ func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),   // 0: kith.v1.ListCommentsRequest.Order
 	(PostNotice_Why)(0),              // 1: kith.v1.PostNotice.Why
@@ -2108,27 +2201,29 @@ var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(*ClearThreadsResponse)(nil),     // 20: kith.v1.ClearThreadsResponse
 	(*ClearCommentsRequest)(nil),     // 21: kith.v1.ClearCommentsRequest
 	(*ClearCommentsResponse)(nil),    // 22: kith.v1.ClearCommentsResponse
-	(*UnlistCommentsRequest)(nil),    // 23: kith.v1.UnlistCommentsRequest
-	(*UnlistCommentsResponse)(nil),   // 24: kith.v1.UnlistCommentsResponse
-	(*AnnounceCommentsRequest)(nil),  // 25: kith.v1.AnnounceCommentsRequest
-	(*AnnounceCommentsResponse)(nil), // 26: kith.v1.AnnounceCommentsResponse
-	(*NotifyOfPostRequest)(nil),      // 27: kith.v1.NotifyOfPostRequest
-	(*NotifyOfPostResponse)(nil),     // 28: kith.v1.NotifyOfPostResponse
-	(*ThreadOpened)(nil),             // 29: kith.v1.ThreadOpened
-	(*Commented)(nil),                // 30: kith.v1.Commented
-	(*ActivityChanged)(nil),          // 31: kith.v1.ActivityChanged
-	(*Thread)(nil),                   // 32: kith.v1.Thread
-	(*Comment)(nil),                  // 33: kith.v1.Comment
-	(*ListedComment)(nil),            // 34: kith.v1.ListedComment
-	(*DiscussedPost)(nil),            // 35: kith.v1.DiscussedPost
-	(*PostNotice)(nil),               // 36: kith.v1.PostNotice
-	(*Content)(nil),                  // 37: kith.v1.Content
+	(*CommentDeletedRequest)(nil),    // 23: kith.v1.CommentDeletedRequest
+	(*CommentDeletedResponse)(nil),   // 24: kith.v1.CommentDeletedResponse
+	(*UnlistCommentsRequest)(nil),    // 25: kith.v1.UnlistCommentsRequest
+	(*UnlistCommentsResponse)(nil),   // 26: kith.v1.UnlistCommentsResponse
+	(*AnnounceCommentsRequest)(nil),  // 27: kith.v1.AnnounceCommentsRequest
+	(*AnnounceCommentsResponse)(nil), // 28: kith.v1.AnnounceCommentsResponse
+	(*NotifyOfPostRequest)(nil),      // 29: kith.v1.NotifyOfPostRequest
+	(*NotifyOfPostResponse)(nil),     // 30: kith.v1.NotifyOfPostResponse
+	(*ThreadOpened)(nil),             // 31: kith.v1.ThreadOpened
+	(*Commented)(nil),                // 32: kith.v1.Commented
+	(*ActivityChanged)(nil),          // 33: kith.v1.ActivityChanged
+	(*Thread)(nil),                   // 34: kith.v1.Thread
+	(*Comment)(nil),                  // 35: kith.v1.Comment
+	(*ListedComment)(nil),            // 36: kith.v1.ListedComment
+	(*DiscussedPost)(nil),            // 37: kith.v1.DiscussedPost
+	(*PostNotice)(nil),               // 38: kith.v1.PostNotice
+	(*Content)(nil),                  // 39: kith.v1.Content
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
-	37, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
+	39, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
 	0,  // 1: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
 	2,  // 2: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
-	36, // 3: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
+	38, // 3: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
 	2,  // 4: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
 	1,  // 5: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
 	1,  // 6: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
@@ -2142,24 +2237,26 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	17, // 14: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
 	19, // 15: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
 	21, // 16: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
-	23, // 17: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
-	25, // 18: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	27, // 19: kith.v1.Comments.Notify:input_type -> kith.v1.NotifyOfPostRequest
-	4,  // 20: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
-	6,  // 21: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	8,  // 22: kith.v1.Comments.Activity:output_type -> kith.v1.ActivityResponse
-	10, // 23: kith.v1.Comments.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
-	12, // 24: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
-	14, // 25: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
-	16, // 26: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
-	18, // 27: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
-	20, // 28: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
-	22, // 29: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
-	24, // 30: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
-	26, // 31: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	28, // 32: kith.v1.Comments.Notify:output_type -> kith.v1.NotifyOfPostResponse
-	20, // [20:33] is the sub-list for method output_type
-	7,  // [7:20] is the sub-list for method input_type
+	23, // 17: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
+	25, // 18: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
+	27, // 19: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
+	29, // 20: kith.v1.Comments.Notify:input_type -> kith.v1.NotifyOfPostRequest
+	4,  // 21: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
+	6,  // 22: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
+	8,  // 23: kith.v1.Comments.Activity:output_type -> kith.v1.ActivityResponse
+	10, // 24: kith.v1.Comments.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
+	12, // 25: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
+	14, // 26: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
+	16, // 27: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
+	18, // 28: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
+	20, // 29: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
+	22, // 30: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
+	24, // 31: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
+	26, // 32: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
+	28, // 33: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
+	30, // 34: kith.v1.Comments.Notify:output_type -> kith.v1.NotifyOfPostResponse
+	21, // [21:35] is the sub-list for method output_type
+	7,  // [7:21] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
 	7,  // [7:7] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
@@ -2178,7 +2275,7 @@ func file_actors_feature_comments_comments_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

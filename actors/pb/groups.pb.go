@@ -1918,7 +1918,7 @@ func (*LeaveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
-// RemoveRequest removes a person. They cannot join again until an admin invites or unbans
+// RemoveRequest removes a person. They cannot join again until the ban is over, or somebody with the right BAN invites or unbans
 // them. People who left by themselves can join again, unless an admin removes them afterwards.
 type RemoveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`

@@ -1408,7 +1408,7 @@ type MessageLimitsResponse struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
 	EditMs               int64                  `protobuf:"varint,1,opt,name=edit_ms,json=editMs,proto3" json:"edit_ms,omitempty"`
 	RevokeDirectMs       int64                  `protobuf:"varint,2,opt,name=revoke_direct_ms,json=revokeDirectMs,proto3" json:"revoke_direct_ms,omitempty"`
-	RevokeGroupMs        int64                  `protobuf:"varint,3,opt,name=revoke_group_ms,json=revokeGroupMs,proto3" json:"revoke_group_ms,omitempty"`                        // Also in a channel. Admins can revoke at any time.
+	RevokeGroupMs        int64                  `protobuf:"varint,3,opt,name=revoke_group_ms,json=revokeGroupMs,proto3" json:"revoke_group_ms,omitempty"`                        // Also in a channel. With DELETE_MESSAGES: at any time.
 	RevokeDirectByEither bool                   `protobuf:"varint,4,opt,name=revoke_direct_by_either,json=revokeDirectByEither,proto3" json:"revoke_direct_by_either,omitempty"` // People can also revoke the other person's messages.
 	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Directs.Clear is allowed.
 	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's time, by which it decides, in Unix milliseconds.

@@ -4846,7 +4846,8 @@ type ReportCase struct {
 	Accused       string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // User id; empty: the author was erased before.
 	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Of the first report, in Unix milliseconds.
 	Reporters     uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
-	Refs          []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"` // The files that are kept for the case.
+	Refs          []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files that are kept for the case.
+	EditedAt      int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Of the message, in Unix milliseconds. After an edit, a report opens another case.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4935,6 +4936,13 @@ func (x *ReportCase) GetRefs() []string {
 		return x.Refs
 	}
 	return nil
+}
+
+func (x *ReportCase) GetEditedAt() int64 {
+	if x != nil {
+		return x.EditedAt
+	}
+	return 0
 }
 
 // A CaseCopy is the content of a case, as it was first reported.
@@ -5545,7 +5553,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"i\n" +
 	"\n" +
 	"TribeShuts\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\x85\x03\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa2\x03\n" +
 	"\n" +
 	"ReportCase\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
@@ -5555,7 +5563,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aaccused\x18\x05 \x01(\tR\aaccused\x12\x0e\n" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x1c\n" +
 	"\treporters\x18\a \x01(\rR\treporters\x12\x12\n" +
-	"\x04refs\x18\b \x03(\tR\x04refs\"L\n" +
+	"\x04refs\x18\b \x03(\tR\x04refs\x12\x1b\n" +
+	"\tedited_at\x18\t \x01(\x03R\beditedAt\"L\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04POST\x10\x01\x12\v\n" +

@@ -1703,6 +1703,7 @@ func (m *ReportCase) CloneVT() *ReportCase {
 	r.Accused = m.Accused
 	r.At = m.At
 	r.Reporters = m.Reporters
+	r.EditedAt = m.EditedAt
 	if rhs := m.Refs; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -6013,6 +6014,11 @@ func (m *ReportCase) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.EditedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EditedAt))
+		i--
+		dAtA[i] = 0x48
+	}
 	if len(m.Refs) > 0 {
 		for iNdEx := len(m.Refs) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Refs[iNdEx])
@@ -7868,6 +7874,9 @@ func (m *ReportCase) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.EditedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.EditedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17291,6 +17300,25 @@ func (m *ReportCase) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Refs = append(m.Refs, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field EditedAt", wireType)
+			}
+			m.EditedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.EditedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -27,6 +27,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.After(reacted),
 	entity.After(revoked),
 	entity.After(expired),
+	entity.Command(deleted),
 
 	entity.Query(list),
 	entity.Query(glance),
@@ -214,8 +215,19 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		endThread(tx, gone.Seq)
 	} else if conversation.IsThread(tx) {
 		unlist(tx, gone.Seq)
+		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.Told() && author != "" && author != tx.Caller().User {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: conversation.Named(tx, author).Number})
+		}
 	}
 	return nil
+}
+
+// deleted runs on the tribe. Who reads its admin log need not read a post for fewer, so there is no entry then.
+func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedResponse, error) {
+	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !conversation.ForFewer(tx, req.Seq) {
+		conversation.AuditBelow(tx, &pb.AdminAct{What: pb.AdminAct_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})
+	}
+	return &pb.CommentDeletedResponse{}, nil
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {

@@ -67,7 +67,7 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	for user := range heirs(tx) {
 		switch {
 		case user == owner.UserId || slices.Contains(active, user):
-		case takesPart(tx, user):
+		case conversation.TakesPart(tx, user):
 			active = append(active, user)
 		case !showsRoles(tx) && len(silent) < heirsAsked && !slices.Contains(silent, user):
 			silent = append(silent, user)
@@ -78,7 +78,7 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	}
 	asked := append(active, silent...)
 	asked = asked[:min(len(asked), heirsAsked)]
-	unwilling := blockers(tx, asked, owner.UserId, true)
+	unwilling := conversation.Blockers(tx, asked, owner.UserId, true)
 	for _, user := range asked {
 		if !slices.Contains(unwilling, user) {
 			return user

@@ -202,7 +202,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 			return nil, err
 		}
 	}
-	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !mayShowAdmins(tx, me) {
+	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !conversation.MayShowAdmins(tx) {
 		return nil, entity.Errorf(entity.Denied, "the group cannot be opened while somebody has a role who was added and has not chosen to take part")
 	}
 	info := conversation.Info.Edit(tx)

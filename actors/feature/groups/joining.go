@@ -34,7 +34,7 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 	if err != nil {
 		return nil, err
 	}
-	all, err := admitAll(tx, page.UserIds, askAll(tx, page.UserIds, page.Acquainted), false)
+	all, err := admitAll(tx, page.UserIds, conversation.Addable(tx, page.UserIds, page.Acquainted), false)
 	return &pb.InviteAllResponse{UserIds: all.GetUserIds(), Invited: all.GetInvited(), Refused: all.GetRefused(), Cursor: page.Cursor}, err
 }
 
@@ -69,28 +69,13 @@ func ask(tx *entity.Tx, users []string, via uint64) (willing []string, err error
 		absent = append(absent, user)
 	}
 	if via == 0 || len(absent) == 0 {
-		return askAll(tx, absent, nil), nil
+		return conversation.Addable(tx, absent, nil), nil
 	}
 	shared, err := entity.Ask[*pb.AcquaintedResponse](tx, &pb.AcquaintedRequest{ConversationId: via, UserIds: absent})
 	if err != nil {
 		return nil, err
 	}
-	return askAll(tx, absent, shared.UserIds), nil
-}
-
-// askAll asks users whether the caller may add them. acquainted lists those who share a
-// conversation with the caller.
-func askAll(tx *entity.Tx, users, acquainted []string) (willing []string) {
-	var each []*pb.MayAddRequest
-	for _, user := range users {
-		each = append(each, &pb.MayAddRequest{UserId: user, Acquainted: slices.Contains(acquainted, user)})
-	}
-	for i, one := range entity.AskAll[*pb.MayAddResponse](tx, each) {
-		if one.Reply.GetYes() {
-			willing = append(willing, users[i])
-		}
-	}
-	return willing
+	return conversation.Addable(tx, absent, shared.UserIds), nil
 }
 
 // vouch returns a page of the people who are in a conversation with the caller. It refuses

@@ -2,7 +2,6 @@ package groups
 
 import (
 	"iter"
-	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -113,63 +112,14 @@ func showsRoles(v entity.Viewer) bool {
 	return conversation.HidesMembers(v) || conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN
 }
 
-// takesPart reports whether a user is a member who was not only added.
-func takesPart(v entity.Viewer, user string) bool {
-	return len(conversation.TakingPart(v, []string{user})) > 0
-}
-
 // mayRaise reports whether the caller may give somebody a higher role: never after their block. Whoever was only added
 // has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
 // So has, everywhere, whoever has blocked the person who added them: the caller may be a second account of that person.
 func mayRaise(tx *entity.Tx, them *pb.Member) bool {
-	if tx.Caller().Key() == "" && (showsRoles(tx) && !takesPart(tx, them.UserId) || len(blockers(tx, []string{them.UserId}, "", false)) > 0) {
-		return len(askAll(tx, []string{them.UserId}, nil)) > 0
+	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.TakesPart(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
+		return len(conversation.Addable(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0
-}
-
-// mayShowAdmins reports whether the caller could add all others who have a role, and were only added or have
-// blocked whoever added them.
-func mayShowAdmins(tx *entity.Tx, me *pb.Member) bool {
-	if tx.Caller().Key() != "" || tx.Caller().IsTenant() {
-		return true
-	}
-	var silent, active []string
-	for key := range conversation.Admins.Scan(tx, nil) {
-		switch m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); {
-		case m.Number == me.Number:
-		case takesPart(tx, m.UserId):
-			active = append(active, m.UserId)
-		default:
-			silent = append(silent, m.UserId)
-		}
-	}
-	asked := append(silent, blockers(tx, active, "", false)...)
-	return len(askAll(tx, asked, nil)) == len(asked)
-}
-
-// blockers returns those of some members who have blocked whoever has added them, or another person, who may be "".
-// With exceptAdmins, only the latter counts for an admin. Whoever does not answer is none: a failure must not dissolve the conversation.
-func blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) (they []string) {
-	var asks []*pb.PersonStandingRequest
-	for _, id := range members {
-		m, _ := conversation.Member(tx, id)
-		adder := conversation.Name(tx, m.GetAddedBy())
-		if exceptAdmins && m.GetRole() == pb.Role_ADMIN {
-			adder = ""
-		}
-		for _, towards := range slices.Compact([]string{adder, other}) {
-			if entity.ValidUserID(towards) {
-				asks = append(asks, &pb.PersonStandingRequest{UserId: id, Towards: towards})
-			}
-		}
-	}
-	for i, one := range entity.AskAll[*pb.PersonStandingResponse](tx, asks) {
-		if one.Reply.GetBlocks() {
-			they = append(they, asks[i].UserId)
-		}
-	}
-	return slices.Compact(they)
 }
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {

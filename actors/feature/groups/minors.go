@@ -67,10 +67,10 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 		page, cursor := conversation.MembersAfter(tx, after, limit)
 		people = slices.DeleteFunc(page, func(id string) bool {
 			m, _ := conversation.Member(tx, id)
-			return m.GetAddedBy() != subject.Number || takesPart(tx, id)
+			return m.GetAddedBy() != subject.Number || conversation.TakesPart(tx, id)
 		})
 		tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: cursor == ""})
-	} else if by := conversation.Name(tx, subject.AddedBy); here && !takesPart(tx, req.UserId) && entity.ValidUserID(by) {
+	} else if by := conversation.Name(tx, subject.AddedBy); here && !conversation.TakesPart(tx, req.UserId) && entity.ValidUserID(by) {
 		people = []string{by}
 	}
 	user.Rejudge(tx, entity.User(tx.Self().Tenant, req.UserId), people)
@@ -111,7 +111,7 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 // the conversation is dissolved.
 func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
 	minor, here := conversation.Member(tx, req.UserId)
-	if !here || takesPart(tx, req.UserId) {
+	if !here || conversation.TakesPart(tx, req.UserId) {
 		return &pb.WithdrawMinorResponse{}, nil
 	}
 	showOut(tx, minor)

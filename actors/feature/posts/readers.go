@@ -2,6 +2,7 @@ package posts
 
 import (
 	"slices"
+	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -29,7 +30,9 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		}
 	}
 	if req.CommentsClosed != nil {
-		row.CommentsClosed = *req.CommentsClosed
+		if err := closeComments(tx, me, post, row, *req.CommentsClosed); err != nil {
+			return nil, err
+		}
 	}
 	if proto.Equal(old, row) {
 		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
@@ -42,6 +45,24 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	conversation.Resettle(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
 	return &pb.ChangePostResponse{}, nil
+}
+
+// closeComments closes or opens the comments in the settings of a post, for its author or a moderator.
+func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.PostSettings, closed bool) error {
+	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
+	case moderates && post.By != tx.Caller().User && (closed != row.ByModerator || closed != row.CommentsClosed):
+		row.ByModerator = closed
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
+	case closed || !row.CommentsClosed:
+	case row.ByModerator && !moderates:
+		return entity.Errorf(entity.Denied, "a moderator has closed these comments, so only a moderator can open them")
+	case !conversation.Can(tx, me, pb.Right_COMMENT):
+		return entity.Errorf(entity.Denied, "you cannot write comments here, so you cannot open them")
+	default:
+		row.ByModerator = false
+	}
+	row.CommentsClosed = closed
+	return nil
 }
 
 // widens reports whether somebody might read a post with new settings who could not before.

@@ -37,7 +37,7 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 		if all++; c.Accused == about.Accused {
 			theirs++
 		}
-		if c.PlaceId == about.PlaceId && c.Seq == about.Seq && (c.Seq != 0 || c.Accused == about.Accused) {
+		if c.PlaceId == about.PlaceId && c.Seq == about.Seq && c.EditedAt == about.EditedAt && (c.Seq != 0 || c.Accused == about.Accused) {
 			about, id = c.CloneVT(), key.Id
 		}
 	}

@@ -75,7 +75,7 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 		if _, _, err := require(tx); err != nil {
 			return nil, err
 		}
-		if _, here := conversation.Member(tx, req.UserId); !here {
+		if m, _ := conversation.Member(tx, req.UserId); m == nil { // Also a former one, or people would leave just in time.
 			return nil, entity.Errorf(entity.NotFound, "this person is not a member of this tribe")
 		}
 		return &pb.QuoteReportedResponse{About: &pb.ReportCase{Kind: pb.ReportCase_PERSON, Accused: req.UserId}}, nil
@@ -125,7 +125,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	case message.Revoked:
 		return nil, conversation.Revoked(about.Seq)
 	}
-	about.Accused = event.By
+	about.Accused, about.EditedAt = event.By, message.EditedAt
 	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
 		return &pb.QuoteReportedResponse{About: about}, nil
 	}
@@ -137,7 +137,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 
 // objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
 func objectOf(v entity.Viewer, about *pb.ReportCase) uint64 {
-	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq)
+	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq, about.EditedAt)
 	if about.Seq == 0 {
 		m, _ := conversation.Member(v, about.Accused)
 		what = fmt.Sprint(v.Self().ID, m.GetNumber())

@@ -299,14 +299,8 @@ func validateText(noun, text string, mostChars int) error {
 
 // mayOpen returns an error if strangers would come to see somebody with a role who has not chosen the tribe.
 func mayOpen(tx *entity.Tx, old, info *pb.Conversation) error {
-	if info.JoinRule != pb.JoinRule_OPEN || old.JoinRule == pb.JoinRule_OPEN || tx.Caller().Key() != "" {
-		return nil
-	}
-	for key := range conversation.Admins.Scan(tx, nil) {
-		m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
-		if m.UserId != tx.Caller().User && conversation.TakingPart(tx, []string{m.UserId}) == nil {
-			return entity.Errorf(entity.Denied, "the tribe cannot be opened while somebody has a role who was added and has not chosen to take part")
-		}
+	if info.JoinRule == pb.JoinRule_OPEN && old.JoinRule != pb.JoinRule_OPEN && !conversation.MayShowAdmins(tx) {
+		return entity.Errorf(entity.Denied, "the tribe cannot be opened while somebody has a role who was added and has not chosen to take part")
 	}
 	return nil
 }

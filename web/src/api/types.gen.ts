@@ -15,7 +15,7 @@ export interface Methods {
   'Messages.Edit': [EditRequest, EditResponse];
   /**
    * Revoke deletes a message for everybody. Its author may do this within the time that the
-   * profile sets; in a group or channel, admins may do it at any time. In a direct
+   * profile sets; whoever has the right DELETE_MESSAGES may do it at any time. In a direct
    * conversation, the profile can also allow it for the other person. Former members can still
    * revoke their own messages within that time, also in a group that was dissolved. Posts and comments
    * can be revoked by their author at any time.
@@ -118,7 +118,7 @@ export interface Methods {
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
   /** Create creates a channel, whose owner is the caller. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
-  /** Change changes the settings that only channels have. Only admins may do this. */
+  /** Change changes the settings that only channels have. The caller needs the right CHANGE_SETTINGS. */
   'Channels.Change': [ChangeChannelRequest, ChangeChannelResponse];
   /**
    * View records that the caller has seen the posts up to a seq on their screen. It does not count if their
@@ -488,7 +488,7 @@ export interface Methods {
   'Modes.SetDiscreet': [SetDiscreetRequest, SetDiscreetResponse];
   /**
    * SetProtected decides whether a conversation is protected. The server then refuses to forward
-   * its messages. Copies that were made before stay. In a group or a channel, admins may do this.
+   * its messages. Copies that were made before stay. In a group or a channel, the caller needs the right CHANGE_SETTINGS.
    * A direct conversation is protected while at least one of the two people wants it, and each of
    * them can only take back their own wish. It does not bind somebody who has not answered yet, or who
    * had blocked the caller before.
@@ -583,7 +583,7 @@ export interface Methods {
    * caller has already voted.
    */
   'Polls.Vote': [PollVoteRequest, PollVoteResponse];
-  /** Close ends the voting. Only the author of the poll and admins may do this. */
+  /** Close ends the voting. The caller must be its author, or have the right DELETE_MESSAGES. */
   'Polls.Close': [ClosePollRequest, ClosePollResponse];
   /** List returns polls with their results and the caller's own votes. */
   'Polls.List': [ListPollsRequest, ListPollsResponse];
@@ -600,7 +600,10 @@ export interface Methods {
   'Posts.Get': [GetPostRequest, GetPostResponse];
   /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
   'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
-  /** Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too. */
+  /**
+   * Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too.
+   * What a moderator has closed, only a moderator can open. A post with comments cannot get more readers.
+   */
   'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /** SetStatus sets the status text that others see with the caller's presence. */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
@@ -1363,7 +1366,7 @@ export type MessageLimitsRequest = Record<string, never>;
 export interface MessageLimitsResponse {
   edit_ms?: number;
   revoke_direct_ms?: number;
-  /** Also in a channel. Admins can revoke at any time. */
+  /** Also in a channel. With DELETE_MESSAGES: at any time. */
   revoke_group_ms?: number;
   /** People can also revoke the other person's messages. */
   revoke_direct_by_either?: boolean;
@@ -1699,7 +1702,9 @@ export type AdminActWhat =
   /** All messages of the person. Their texts are not kept. */
   | 'ALL_DELETED'
   /** name: what was decided. */
-  | 'REPORT_DECIDED';
+  | 'REPORT_DECIDED'
+  /** Of the person. seq: its post. Its text is not kept. */
+  | 'COMMENT_DELETED';
 
 /** An AdminAct is an entry of the admin log. */
 export interface AdminAct {
@@ -4073,7 +4078,7 @@ export interface LeaveRequest {
 export type LeaveResponse = Record<string, never>;
 
 /**
- * RemoveRequest removes a person. They cannot join again until an admin invites or unbans
+ * RemoveRequest removes a person. They cannot join again until the ban is over, or somebody with the right BAN invites or unbans
  * them. People who left by themselves can join again, unless an admin removes them afterwards.
  */
 export interface RemoveRequest {
@@ -6501,6 +6506,8 @@ export interface ReportCase {
   reporters?: number;
   /** The files that are kept for the case. */
   refs?: string[];
+  /** Of the message, in Unix milliseconds. After an edit, a report opens another case. */
+  edited_at?: number;
 }
 
 export type CaseReportReason =

@@ -117,6 +117,7 @@ export const en = {
     EDITED: (by: string) => `${by} edited a message`,
     DELETED: (by: string, who: string) => `${by} deleted a message by ${who}`,
     ALL_DELETED: (by: string, who: string) => `${by} deleted everything by ${who}`,
+    COMMENT_DELETED: (by: string, who: string) => `${by} deleted a comment by ${who}`,
     REPORT_DECIDED: (by: string) => `${by} decided about a report`,
   },
 };

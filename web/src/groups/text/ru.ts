@@ -119,6 +119,7 @@ export const ru: Words = {
     EDITED: (by) => `${by} меняет сообщение`,
     DELETED: (by, who) => `${by} удаляет сообщение, автор: ${who}`,
     ALL_DELETED: (by, who) => `${by} удаляет все сообщения, автор: ${who}`,
+    COMMENT_DELETED: (by, who) => `${by} удаляет комментарий: ${who}`,
     REPORT_DECIDED: (by) => `${by} выносит решение по жалобе`,
   },
 };

@@ -119,6 +119,7 @@ export const zh: Words = {
     EDITED: (by) => `${by}编辑了一条消息`,
     DELETED: (by, who) => `${by}删除了${who}的一条消息`,
     ALL_DELETED: (by, who) => `${by}删除了${who}的全部消息`,
+    COMMENT_DELETED: (by, who) => `${by}删除了${who}的评论`,
     REPORT_DECIDED: (by) => `${by}处理了一条举报`,
   },
 };
