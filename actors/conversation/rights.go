@@ -97,7 +97,7 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	}
 	switch info := Of(v); {
 	case IsThread(v) && right == pb.Right_SEND:
-		return entity.Errorf(entity.Denied, "%s", cmp.Or(Above(v, m.UserId).GetRefusal(), "you cannot write comments here"))
+		return cmp.Or(RequireCommenter(Above(v, m.UserId)), NoPost())
 	case IsThread(v):
 		return entity.Errorf(entity.Denied, "you cannot %s", act(right))
 	case info.GetFrozen():

@@ -24,6 +24,23 @@ func Above(v entity.Viewer, userID string) *pb.PostStandingResponse {
 	return said
 }
 
+// RequireCommenter returns an error that says why somebody cannot comment on a post, if they cannot.
+func RequireCommenter(above *pb.PostStandingResponse) error {
+	switch {
+	case !above.GetReads():
+		return NoPost()
+	case above.Closed:
+		return entity.Errorf(entity.Denied, "the comments on this post are closed")
+	case !above.Member && above.Page:
+		return entity.Errorf(entity.Denied, "follow this person to comment on their posts")
+	case !above.Member:
+		return entity.Errorf(entity.Denied, "join the tribe to write comments")
+	case above.Refusal != "":
+		return entity.Errorf(entity.Denied, "%s", above.Refusal)
+	}
+	return nil
+}
+
 // participant is person, except that whoever may read the post of a thread counts as its member. Their number may be 0.
 func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 	m := person(v, c)

@@ -57,6 +57,7 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: say("hello")})
 	later := sent.At + 3_600_000
 	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: say("hello"), At: later})
+	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
 	requests := map[string]func(*pb.Content) proto.Message{
 		"Messages.Send": func(c *pb.Content) proto.Message { return &pb.SendRequest{ConversationId: team, Content: c} },
 		"Messages.Edit": func(c *pb.Content) proto.Message {
@@ -68,6 +69,7 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 		"Timers.ChangeScheduled": func(c *pb.Content) proto.Message {
 			return &pb.ChangeScheduledRequest{ConversationId: team, Id: waiting.Id, Content: c}
 		},
+		"Rooms.Say": func(c *pb.Content) proto.Message { return &pb.SayRequest{ConversationId: room, Content: c} },
 		"Dialogs.SetDraft": func(c *pb.Content) proto.Message {
 			if c.GetText() == nil {
 				return nil // A draft is a text.

@@ -75,7 +75,7 @@ func TestAListOfManyDialogsIsWholeAndInOrder(t *testing.T) {
 	policy, _ := entity.Profile("dev")
 	entity.QueryAsks.Set(&policy, 200) // Enough to order 130 dialogs and to show 70.
 	s.Policy(policy)
-	check("few questions", 4, &pb.ListDialogsRequest{Limit: 70, Totals: true})
+	check("few questions", 5, &pb.ListDialogsRequest{Limit: 70, Totals: true})
 	entity.PageItems.Set(&policy, 1000)
 	s.Policy(policy)
 	check("pages larger than the questions", 5, &pb.ListDialogsRequest{})

@@ -123,7 +123,10 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ListCommentsResponse{Refusal: above.Refusal, Deletes: slices.Contains(above.Rights, pb.Right_DELETE_MESSAGES)}
+	resp := &pb.ListCommentsResponse{Deletes: slices.Contains(above.Rights, pb.Right_DELETE_MESSAGES)}
+	if err := conversation.RequireCommenter(above); err != nil {
+		resp.Refusal = entity.Public(err).Msg
+	}
 	if !conversation.IsThread(v) {
 		return resp, nil
 	}

@@ -156,43 +156,26 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	if entity.Planted(v, entity.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: conversation.Named(v, req.UserId).Number}) {
 		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
 	}
-	if post == nil || !reader.Reads(post) || me == nil && !visitsPublic(v, reader, req.Seq) {
+	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
+	// An author who has left reads their post, but its comments only as a stranger would.
+	if post == nil || !reader.Reads(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.Visits()) {
 		return &pb.PostStandingResponse{}, nil
 	}
 	all := conversation.RightsOf(v, me)
 	resp := &pb.PostStandingResponse{
 		Reads: true, Member: me != nil, Moderates: conversation.ReadOneByOne(v) && all.Has(pb.Right_DELETE_MESSAGES),
-		Author: post.By, Members: conversation.Of(v).Members,
+		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
+	}
+	if me != nil && !all.Has(pb.Right_COMMENT) {
+		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
 	}
 	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
 	if me != nil && post.By == req.UserId {
 		rights |= conversation.SetOf(pb.Right_DELETE_MESSAGES)
 	}
-	if resp.Refusal = whyNoComment(v, me, req.Seq); resp.Refusal == "" {
+	if conversation.RequireCommenter(resp) == nil {
 		rights |= conversation.SetOf(pb.Right_SEND)
 	}
 	resp.Rights = rights.List()
 	return resp, nil
-}
-
-// visitsPublic reports whether a stranger would read a post. Its author reads it in any case, but not its comments.
-func visitsPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
-	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
-	return row.GetKind() == pb.Readers_PUBLIC && reader.Visits()
-}
-
-// whyNoComment returns a sentence for somebody who reads a post and cannot comment on it, or "". me may be nil.
-func whyNoComment(v *entity.View, me *pb.Member, seq uint64) string {
-	switch row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq}); {
-	case row.GetCommentsClosed():
-		return "the comments on this post are closed"
-	case me == nil && conversation.Of(v).Type == pb.Conversation_PAGE:
-		return "follow this person to comment on their posts"
-	case me == nil:
-		return "join the tribe to write comments"
-	}
-	if err := conversation.RequireRight(v, me, pb.Right_COMMENT); err != nil {
-		return entity.Public(err).Msg
-	}
-	return ""
 }

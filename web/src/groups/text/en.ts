@@ -89,6 +89,7 @@ export const en = {
   hows: { ADDED: 'Added', OPEN: 'Open to all', INVITATION: 'By invitation', LINK: 'By a link', APPROVED: 'Request approved' },
   values: { INVITED: 'By invitation', OPEN: 'Open to all', BY_REQUEST: 'By request', HIDDEN: 'Hidden', LISTED: 'Listed', PUBLIC: 'Public' },
   settings: {
+    comments_closed: 'Comments are closed',
     name: 'Name', announcement: 'Announcement', history_hidden: 'Older messages are hidden', join_rule: 'Joining', withheld: 'Withheld from members',
     protected: 'Protection', signatures: 'Signatures', auto_delete_seconds: 'Auto-delete',
     description: 'Description', rules: 'Rules', question: 'Question', tags: 'Tags', home: 'Home area', cover: 'Cover', visibility: 'Visibility',

@@ -91,6 +91,7 @@ export const ru: Words = {
   hows: { ADDED: 'Добавление', OPEN: 'Свободный вход', INVITATION: 'По приглашению', LINK: 'По ссылке', APPROVED: 'По заявке' },
   values: { INVITED: 'По приглашению', OPEN: 'Свободный вход', BY_REQUEST: 'По заявке', HIDDEN: 'Скрытое', LISTED: 'Видно в списках', PUBLIC: 'Открытое' },
   settings: {
+    comments_closed: 'Комментарии закрыты',
     name: 'Название', announcement: 'Объявление', history_hidden: 'Старые сообщения скрыты', join_rule: 'Вступление', withheld: 'Недоступно участникам',
     protected: 'Защита', signatures: 'Подписи', auto_delete_seconds: 'Автоудаление',
     description: 'Описание', rules: 'Правила', question: 'Вопрос', tags: 'Теги', home: 'Район', cover: 'Обложка', visibility: 'Видимость',

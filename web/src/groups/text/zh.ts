@@ -91,6 +91,7 @@ export const zh: Words = {
   hows: { ADDED: '被添加', OPEN: '自由加入', INVITATION: '通过邀请', LINK: '通过链接', APPROVED: '申请获批' },
   values: { INVITED: '通过邀请', OPEN: '自由加入', BY_REQUEST: '通过申请', HIDDEN: '隐藏', LISTED: '可被找到', PUBLIC: '公开' },
   settings: {
+    comments_closed: '评论已关闭',
     name: '名称', announcement: '公告', history_hidden: '隐藏较早的消息', join_rule: '加入方式', withheld: '成员不可使用',
     protected: '内容保护', signatures: '署名', auto_delete_seconds: '自动删除',
     description: '简介', rules: '规则', question: '问题', tags: '标签', home: '所在区域', cover: '封面', visibility: '可见性',
