@@ -785,9 +785,11 @@ type PostStandingResponse struct {
 	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                // Of the tribe or the page.
 	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                          // They read all comments, whoever has blocked whom.
 	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // In the thread.
-	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`                               // Why they cannot comment.
+	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`                               // Why this member lacks the right COMMENT; empty: they have it.
 	Author        string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
+	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
+	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -869,6 +871,20 @@ func (x *PostStandingResponse) GetMembers() uint32 {
 		return x.Members
 	}
 	return 0
+}
+
+func (x *PostStandingResponse) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+func (x *PostStandingResponse) GetPage() bool {
+	if x != nil {
+		return x.Page
+	}
+	return false
 }
 
 type PostShownRequest struct {
@@ -1511,7 +1527,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x13PostStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xdb\x01\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x87\x02\n" +
 	"\x14PostStandingResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -1519,7 +1535,9 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x06rights\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x12\x18\n" +
 	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x16\n" +
 	"\x06author\x18\x06 \x01(\tR\x06author\x12\x18\n" +
-	"\amembers\x18\a \x01(\rR\amembers\"m\n" +
+	"\amembers\x18\a \x01(\rR\amembers\x12\x16\n" +
+	"\x06closed\x18\b \x01(\bR\x06closed\x12\x12\n" +
+	"\x04page\x18\t \x01(\bR\x04page\"m\n" +
 	"\x10PostShownRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +

@@ -761,8 +761,8 @@ export interface Methods {
    */
   'Terms.Accept': [AcceptTermsRequest, AcceptTermsResponse];
   /**
-   * SetAutoDelete sets the time after which new messages are deleted automatically. Only
-   * admins may do this; in a direct conversation, both people may.
+   * SetAutoDelete sets the time after which new messages are deleted automatically. The caller
+   * needs the right CHANGE_SETTINGS; in a direct conversation, both people may.
    */
   'Timers.SetAutoDelete': [SetAutoDeleteRequest, SetAutoDeleteResponse];
   /** AutoDelete returns the current setting. */
