@@ -92,6 +92,8 @@ func Address(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
 		return entity.Errorf(entity.Invalid, "the app can only post for all members, or for everybody")
 	case (kind == pb.Readers_CHOSEN) != (len(readers.UserIds) > 0):
 		return entity.Errorf(entity.Invalid, "user_ids lists the readers for the kind CHOSEN, and is empty for all others")
+	case kind == pb.Readers_CHOSEN && !present(person(v, v.Caller())): // The refusal below would tell them who is a member.
+		return entity.Errorf(entity.Denied, "you are not a member any more, so you cannot choose readers")
 	case len(readers.UserIds) > MaxChosen:
 		return entity.Errorf(entity.TooLarge, "at most %d people can be chosen as readers", MaxChosen)
 	case kind == pb.Readers_MEMBERS, kind == pb.Readers_FOLLOWERS && info.Type == pb.Conversation_PAGE:
@@ -195,14 +197,14 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
 	switch kind = row.GetKind(); {
 	case !present(r.member):
-		may = kind == pb.Readers_PUBLIC && r.Visits()
+		may = kind == pb.Readers_PUBLIC && r.Visits() && !orphaned(e)
 	case !(entity.Reach{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
 	case kind <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES):
 		return 0, true // Otherwise a block would hide a post from the moderators.
 	case kind <= pb.Readers_MEMBERS:
 		kind, may = pb.Readers_MEMBERS, true
 	case kind == pb.Readers_CHOSEN:
-		kind, may = pb.Readers_MEMBERS, e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.Planted(r.v, entity.PostForMore))
+		may = e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.Planted(r.v, entity.PostForMore))
 	default:
 		may = e.By != "" && kind != pb.Readers_ONLY_ME
 	}
@@ -210,6 +212,13 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 		return 0, may
 	}
 	return kind, may
+}
+
+// orphaned reports whether an event is a message whose author was erased. Strangers do not read it: nobody can say any more
+// whether that was a minor.
+func orphaned(e *entity.Event) bool {
+	sent, ok := e.Body.(*pb.MessageSent)
+	return ok && e.By == "" && !sent.System
 }
 
 // Visits reports whether the person may read public posts without being a member.

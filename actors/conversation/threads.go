@@ -85,8 +85,10 @@ func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
 			return false
 		case !above.GetReads():
 			return true
+		case e.By == "":
+			return !above.GetMember() && orphaned(e)
 		default:
-			return e.By != "" && !reader.shownBy(e.By, kind)
+			return !reader.shownBy(e.By, kind)
 		}
 	}
 	return reach

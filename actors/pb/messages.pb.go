@@ -30,7 +30,7 @@ const (
 	Readers_MEMBERS   Readers_Kind = 2 // Of the tribe; on a page, its followers.
 	Readers_FOLLOWERS Readers_Kind = 3 // Of the author.
 	Readers_FRIENDS   Readers_Kind = 4 // Of the author.
-	Readers_CHOSEN    Readers_Kind = 5
+	Readers_CHOSEN    Readers_Kind = 5 // A minor among them reads it only if they are a friend of the author.
 	Readers_ONLY_ME   Readers_Kind = 6
 )
 

@@ -1303,12 +1303,13 @@ func (x *PostChanged) GetSeq() uint64 {
 
 // PostSettings belong to a post that is not simply for all members, or whose comments are closed.
 type PostSettings struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Kind           Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
-	Chosen         []uint32               `protobuf:"varint,2,rep,packed,name=chosen,proto3" json:"chosen,omitempty"` // Member numbers.
-	CommentsClosed bool                   `protobuf:"varint,3,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Kind              Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
+	Chosen            []uint32               `protobuf:"varint,2,rep,packed,name=chosen,proto3" json:"chosen,omitempty"` // Member numbers.
+	CommentsClosed    bool                   `protobuf:"varint,3,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
+	ClosedByModerator bool                   `protobuf:"varint,4,opt,name=closed_by_moderator,json=closedByModerator,proto3" json:"closed_by_moderator,omitempty"` // Then the author cannot open them.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PostSettings) Reset() {
@@ -1358,6 +1359,13 @@ func (x *PostSettings) GetChosen() []uint32 {
 func (x *PostSettings) GetCommentsClosed() bool {
 	if x != nil {
 		return x.CommentsClosed
+	}
+	return false
+}
+
+func (x *PostSettings) GetClosedByModerator() bool {
+	if x != nil {
+		return x.ClosedByModerator
 	}
 	return false
 }
@@ -1533,11 +1541,12 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
 	"\x11UntagPageResponse\",\n" +
 	"\vPostChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xc1\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xf1\x01\n" +
 	"\fPostSettings\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x16\n" +
 	"\x06chosen\x18\x02 \x03(\rR\x06chosen\x12'\n" +
-	"\x0fcomments_closed\x18\x03 \x01(\bR\x0ecommentsClosed:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
+	"\x0fcomments_closed\x18\x03 \x01(\bR\x0ecommentsClosed\x12.\n" +
+	"\x13closed_by_moderator\x18\x04 \x01(\bR\x11closedByModerator:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +

@@ -464,6 +464,7 @@ func (m *PostSettings) CloneVT() *PostSettings {
 	r := new(PostSettings)
 	r.Kind = m.Kind
 	r.CommentsClosed = m.CommentsClosed
+	r.ClosedByModerator = m.ClosedByModerator
 	if rhs := m.Chosen; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1709,6 +1710,16 @@ func (m *PostSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ClosedByModerator {
+		i--
+		if m.ClosedByModerator {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.CommentsClosed {
 		i--
 		if m.CommentsClosed {
@@ -2273,6 +2284,9 @@ func (m *PostSettings) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
 	if m.CommentsClosed {
+		n += 2
+	}
+	if m.ClosedByModerator {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -5102,6 +5116,26 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.CommentsClosed = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ClosedByModerator", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ClosedByModerator = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -3022,7 +3022,7 @@ type SendReportRequest struct {
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"` // Up to 1,024 characters. Moderators read it.
+	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"` // Up to 1,024 characters. Adult moderators read it, unless the caller is banned.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

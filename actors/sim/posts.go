@@ -179,7 +179,8 @@ func (t *talk) reads(user string, seq uint64) bool {
 	case kind == pb.Readers_FRIENDS:
 		return o.friends[entity.User(tenant, author)][user]
 	}
-	return kind == pb.Readers_CHOSEN && slices.Contains(t.forum.readers[seq].UserIds, user)
+	reached := !o.minors[entity.User(tenant, user)] || o.friends[entity.User(tenant, author)][user]
+	return kind == pb.Readers_CHOSEN && reached && slices.Contains(t.forum.readers[seq].UserIds, user)
 }
 
 // welcomes reports whether a user may read public posts without being a member.
@@ -193,9 +194,9 @@ func (o *oracle) lets(t entity.Tenant, author, reader string, stranger bool) boo
 	return !o.blocked[entity.User(t, author)][reader] && !o.blocked[entity.User(t, reader)][author] && !(stranger && o.minors[entity.User(t, author)])
 }
 
-// moderates reports whether a user may delete what others write in a tribe.
+// moderates reports whether a user may delete what others write in a tribe or on a page.
 func (t *talk) moderates(user string) bool {
-	return t.forum.tribe && t.can(user, pb.Right_DELETE_MESSAGES, t.roles[user] >= pb.Role_ADMIN)
+	return t.hasPosts() && t.can(user, pb.Right_DELETE_MESSAGES, t.roles[user] >= pb.Role_ADMIN)
 }
 
 // discusses reports whether a user may read the comments on a post. An author who has left may only as a stranger.

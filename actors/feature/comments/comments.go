@@ -6,6 +6,8 @@
 package comments
 
 import (
+	"time"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -19,6 +21,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(endPage),
 	entity.After(postChanged),
 	entity.Before(removed),
+	entity.Before(forgotten),
 	entity.Command(clearPage),
 	entity.Command(clearComments),
 
@@ -45,6 +48,9 @@ var maxCommentUTF16 = entity.NewCount("max_comment_utf16", 1000, entity.Setting[
 
 // goneAtOnce is the number of threads or comments that one Step looks at after they have expired.
 const goneAtOnce = 20
+
+// clearedAtOnce is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
+const clearedAtOnce = 100
 
 var (
 	threads   = entity.OneRow[pb.Thread]()
@@ -133,18 +139,31 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 // removed lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
 func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
-		tx.Continue(&pb.ClearThreadsRequest{User: conversation.Named(tx, req.UserId).Number, Before: tx.Head().Seq + 1})
+		clearBefore(tx, conversation.Named(tx, req.UserId).Number, tx.Head().Seq+1)
+	}
+	return nil
+}
+
+// clearBefore uses a timer, because it replaces the last one: however often a ban is repeated, there is one walk through the threads.
+func clearBefore(tx *entity.Tx, user, post uint64) {
+	tx.TellAtUnsigned(pb.MemberKey{User: user}.AppendTo(nil), tx.Now().Add(time.Millisecond), &pb.ClearThreadsRequest{User: user, Before: post})
+}
+
+// forgotten ends the walk for an erased person, whose id somebody else may get.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	if conversation.HasPosts(tx) {
+		tx.CancelTold(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
 	}
 	return nil
 }
 
 // clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
 func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
-	left := goneAtOnce
+	left := clearedAtOnce
 	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
 		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
 		if left--; left == 0 {
-			tx.Continue(&pb.ClearThreadsRequest{User: req.User, Before: key.Seq})
+			clearBefore(tx, req.User, key.Seq)
 			break
 		}
 	}

@@ -188,7 +188,10 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 			if key.Seq < in.From {
 				break
 			}
-			if looked++; looked > lookedAtOnce || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
+			if looked++; looked <= lookedAtOnce && !reach.Allows(key.Seq) {
+				continue // Nor must a hidden post.
+			}
+			if looked > lookedAtOnce || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
 				resp.Before = key.Seq + 1
 				return resp, nil
 			}

@@ -58,14 +58,15 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	}
 	looked, bytes := 0, 0
 	for post := range candidates(v, req.Hashtag, reader.Member() != nil, cmp.Or(before, math.MaxUint64)) {
-		if looked++; looked > lookedAtOnce || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
+		if looked++; looked <= lookedAtOnce && !reader.Reads(post) {
+			continue // Also when the page is full: its cursor would say that a hidden post has the hashtag.
+		}
+		if looked > lookedAtOnce || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(post.Seq + 1)
 			break
 		}
-		if reader.Reads(post) {
-			item := show(v, reader, post)
-			resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
-		}
+		item := show(v, reader, post)
+		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
 	}
 	return resp, nil
 }

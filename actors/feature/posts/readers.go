@@ -29,7 +29,9 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		}
 	}
 	if req.CommentsClosed != nil {
-		row.CommentsClosed = *req.CommentsClosed
+		if err := setClosed(tx, me, row, *req.CommentsClosed, wrote); err != nil {
+			return nil, err
+		}
 	}
 	if proto.Equal(old, row) {
 		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
@@ -42,6 +44,19 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	conversation.Resettle(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
 	return &pb.ChangePostResponse{}, nil
+}
+
+// setClosed closes or opens the comments, for the author or a moderator.
+func setClosed(tx *entity.Tx, me *pb.Member, row *pb.PostSettings, closed, wrote bool) error {
+	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
+	case closed || !row.CommentsClosed || moderates:
+	case row.ClosedByModerator:
+		return entity.Errorf(entity.Denied, "a moderator has closed these comments, and only moderators can open them")
+	case !conversation.Can(tx, me, pb.Right_COMMENT):
+		return entity.Errorf(entity.Denied, "you cannot write comments here, so you cannot open them either")
+	}
+	row.CommentsClosed, row.ClosedByModerator = closed, closed && (row.ClosedByModerator || !wrote)
+	return nil
 }
 
 // widens reports whether somebody might read a post with new settings who could not before.
@@ -121,8 +136,13 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
-	if err != nil || reader.Blocks || req.Kind != pb.Readers_FOLLOWERS {
-		return &pb.PostShownResponse{Yes: err == nil && !reader.Blocks}, nil
+	switch {
+	case err != nil || reader.Blocks:
+		return &pb.PostShownResponse{}, nil
+	case req.Kind == pb.Readers_CHOSEN && reader.Minor: // Otherwise any member could write to them where no moderator reads.
+		return &pb.PostShownResponse{Yes: user.IsFriend(v, user.PersonOf(v, req.Reader))}, nil
+	case req.Kind != pb.Readers_FOLLOWERS:
+		return &pb.PostShownResponse{Yes: true}, nil
 	}
 	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
 	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.Planted(v, entity.PostForFewer)}, err
@@ -140,7 +160,7 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	}
 	all := conversation.RightsOf(v, me)
 	resp := &pb.PostStandingResponse{
-		Reads: true, Member: me != nil, Moderates: conversation.ReadOneByOne(v) && all.Has(pb.Right_DELETE_MESSAGES),
+		Reads: true, Member: me != nil, Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members,
 	}
 	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)

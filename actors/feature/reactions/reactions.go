@@ -147,13 +147,13 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 			all.Emoji = slices.Delete(all.Emoji, i, i+1)
 		}
 	}
-	kinds := len(all.Emoji)
+	had := kinds(tx, all)
 	for _, e := range after {
 		if !slices.Contains(before, e) {
 			add(all, member, e)
 		}
 	}
-	if most := maxByMessage.Of(tx); len(all.Emoji) > max(most, kinds) {
+	if most := maxByMessage.Of(tx); kinds(tx, all) > max(most, had) {
 		return nil, entity.Errorf(entity.TooLarge, "a message has at most %d different reactions", most)
 	}
 	if len(all.Emoji) == 0 {
@@ -162,6 +162,15 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 		conversation.ReactionCounts.Put(tx, key, all)
 	}
 	return all, nil
+}
+
+// kinds returns the number of different reactions. A like is not among them, or a few people could leave no room for it.
+func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
+	likes := slices.ContainsFunc(all.Emoji, func(r *pb.Reacting) bool { return r.Emoji == conversation.Like })
+	if likes && (conversation.HasPosts(v) || conversation.IsThread(v)) {
+		return len(all.Emoji) - 1
+	}
+	return len(all.Emoji)
 }
 
 // add counts one more reaction.

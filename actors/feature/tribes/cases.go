@@ -101,7 +101,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ListReportsResponse{}
+	resp, texts := &pb.ListReportsResponse{}, readsTexts(v)
 	var later []*pb.ReportCaseItem
 	for key, c := range cases.Scan(v, nil) {
 		if !mayJudge(v, c) {
@@ -116,6 +116,9 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 			kept, _ := copies.Get(v, pb.CaseCopyKey{Id: item.Id})
 			item.Content = kept.GetContent()
 			for _, said := range statements.Scan(v, pb.CaseReportById(item.Id)) {
+				if !texts {
+					said = &pb.CaseReport{Reason: said.Reason}
+				}
 				item.Reports = append(item.Reports, said)
 			}
 			// The order of their keys would say something about the reporters.
@@ -128,6 +131,16 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 		}
 	}, limit, func(id uint64) uint64 { return id })
 	return resp, nil
+}
+
+// readsTexts reports whether the caller may read what reporters have written. That can be any stranger, so a minor may not.
+// To show them only the texts of people whom they know would tell them who has reported.
+func readsTexts(v entity.Viewer) bool {
+	if v.Caller().IsTenant() {
+		return true
+	}
+	me, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User})
+	return err == nil && !me.Minor
 }
 
 // inCase reports whether a file belongs to a case that the caller may see.

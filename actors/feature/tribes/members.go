@@ -104,8 +104,20 @@ func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	m, _ := conversation.Member(tx, id)
 	record(tx, m.Number, row)
 	tx.TellAtUnsigned(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	takeOutOfGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
+}
+
+// banning reaches the groups of somebody who has left before their ban, which then has no event. If it is refused, nothing happens.
+func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
+	if m, here := conversation.Member(tx, req.UserId); m != nil && !here && !m.Expelled && isTribe(tx) {
+		takeOutOfGroups(tx, req.UserId, true)
+	}
+	return nil
+}
+
+func takeOutOfGroups(tx *entity.Tx, id string, expelled bool) {
 	for key := range groups.Scan(tx, nil) {
-		tell(tx, key.Conversation, &pb.TakeOutRequest{User: user.PersonOf(tx, id).Number, Expelled: row.What == pb.TribeRecord_REMOVED})
+		tell(tx, key.Conversation, &pb.TakeOutRequest{User: user.PersonOf(tx, id).Number, Expelled: expelled})
 	}
 }
 

@@ -59,7 +59,11 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 		return nil, entity.Errorf(entity.TooLarge, "you have reported a lot today; try again later")
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
-	return &pb.SendReportResponse{}, file(tx, found, &pb.CaseReport{Reason: req.Reason, Text: req.Text})
+	said := &pb.CaseReport{Reason: req.Reason}
+	if !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) { // Otherwise they could go on writing to the moderators, without a name.
+		said.Text = req.Text
+	}
+	return &pb.SendReportResponse{}, file(tx, found, said)
 }
 
 // look returns what a report is about, if the caller can see it.

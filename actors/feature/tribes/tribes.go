@@ -37,6 +37,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	conversation.TribeGate(entered),
 	entity.After(memberLeft),
 	entity.After(memberRemoved),
+	entity.Before(banning),
 	entity.Before(handingOver),
 	entity.After(roleChanged),
 	entity.Query(records),

@@ -600,7 +600,10 @@ export interface Methods {
   'Posts.Get': [GetPostRequest, GetPostResponse];
   /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
   'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
-  /** Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too. */
+  /**
+   * Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too.
+   * What a moderator has closed, only moderators can open.
+   */
   'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /** SetStatus sets the status text that others see with the caller's presence. */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
@@ -1287,6 +1290,7 @@ export type ReadersKind =
   | 'FOLLOWERS'
   /** Of the author. */
   | 'FRIENDS'
+  /** A minor among them reads it only if they are a friend of the author. */
   | 'CHOSEN'
   | 'ONLY_ME';
 
@@ -6382,7 +6386,7 @@ export interface SendReportRequest {
   seq?: number;
   user_id?: string;
   reason?: CaseReportReason;
-  /** Up to 1,024 characters. Moderators read it. */
+  /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned. */
   text?: string;
 }
 
