@@ -464,7 +464,7 @@ func (m *PostSettings) CloneVT() *PostSettings {
 	r := new(PostSettings)
 	r.Kind = m.Kind
 	r.CommentsClosed = m.CommentsClosed
-	r.ClosedByModerator = m.ClosedByModerator
+	r.ByModerator = m.ByModerator
 	if rhs := m.Chosen; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1710,9 +1710,9 @@ func (m *PostSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.ClosedByModerator {
+	if m.ByModerator {
 		i--
-		if m.ClosedByModerator {
+		if m.ByModerator {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -2286,7 +2286,7 @@ func (m *PostSettings) SizeVT() (n int) {
 	if m.CommentsClosed {
 		n += 2
 	}
-	if m.ClosedByModerator {
+	if m.ByModerator {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -5118,7 +5118,7 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 			m.CommentsClosed = bool(v != 0)
 		case 4:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field ClosedByModerator", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ByModerator", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -5135,7 +5135,7 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.ClosedByModerator = bool(v != 0)
+			m.ByModerator = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -2,6 +2,7 @@ package posts
 
 import (
 	"slices"
+	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -29,7 +30,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		}
 	}
 	if req.CommentsClosed != nil {
-		if err := setClosed(tx, me, row, *req.CommentsClosed, wrote); err != nil {
+		if err := closeComments(tx, me, post, row, *req.CommentsClosed); err != nil {
 			return nil, err
 		}
 	}
@@ -46,16 +47,21 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	return &pb.ChangePostResponse{}, nil
 }
 
-// setClosed closes or opens the comments, for the author or a moderator.
-func setClosed(tx *entity.Tx, me *pb.Member, row *pb.PostSettings, closed, wrote bool) error {
+// closeComments closes or opens the comments in the settings of a post, for its author or a moderator.
+func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.PostSettings, closed bool) error {
 	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
-	case closed || !row.CommentsClosed || moderates:
-	case row.ClosedByModerator:
-		return entity.Errorf(entity.Denied, "a moderator has closed these comments, and only moderators can open them")
+	case moderates && post.By != tx.Caller().User && (closed != row.ByModerator || closed != row.CommentsClosed):
+		row.ByModerator = closed
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
+	case closed || !row.CommentsClosed:
+	case row.ByModerator && !moderates:
+		return entity.Errorf(entity.Denied, "a moderator has closed these comments, so only a moderator can open them")
 	case !conversation.Can(tx, me, pb.Right_COMMENT):
-		return entity.Errorf(entity.Denied, "you cannot write comments here, so you cannot open them either")
+		return entity.Errorf(entity.Denied, "you cannot write comments here, so you cannot open them")
+	default:
+		row.ByModerator = false
 	}
-	row.CommentsClosed, row.ClosedByModerator = closed, closed && (row.ClosedByModerator || !wrote)
+	row.CommentsClosed = closed
 	return nil
 }
 
