@@ -1,6 +1,7 @@
 // People's pages, and those who follow them.
 
 import assert from 'node:assert/strict';
+import { film } from './samples.mjs';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
@@ -9,8 +10,12 @@ const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; 
 
 const post = (person, text) => person.page.getByRole('article', { name: 'Post by Ann' }).filter({ hasText: text });
 
-async function publishes(person, text, readers) {
-  await person.page.getByRole('button', { name: 'Write on your page' }).click();
+async function publishes(person, text, readers, file) {
+  if (file) {
+    const [chooser] = await Promise.all([person.page.waitForEvent('filechooser'), person.page.getByRole('button', { name: 'Add pictures or films' }).click()]);
+    await chooser.setFiles(file);
+    await person.page.getByRole('img', { name: file.name }).waitFor();
+  } else await person.page.getByRole('button', { name: 'Write on your page' }).click();
   await person.page.getByRole('textbox', { name: 'Text of the post' }).fill(text);
   await person.page.getByRole('combobox', { name: 'Who sees it' }).selectOption(readers);
   await person.page.getByRole('button', { name: 'Publish' }).click();
@@ -23,11 +28,11 @@ story('who is accepted as a follower reads a page, until they are removed', asyn
   await goes(ann, '#/settings/profile');
   await ann.page.getByRole('button', { name: 'Write something' }).click();
   await publishes(ann, 'good morning', 'Your followers');
-  await publishes(ann, 'hello, world', 'Everyone');
+  await publishes(ann, 'hello, world', 'Everyone', await film());
 
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('link', { name: 'Public posts' }).click();
-  await post(bob, 'hello, world').waitFor();
+  await post(bob, 'hello, world').getByRole('button', { name: /^Video/ }).waitFor();
   assert.equal(await post(bob, 'good morning').count(), 0, 'a stranger reads what is for followers');
   await post(bob, 'hello, world').getByRole('link', { name: '0 comments' }).click();
   await bob.page.getByText('Follow this person to comment').waitFor();

@@ -64,7 +64,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   const link = new URL(ann.page.url()).hash;
   const conversation_id = Number(link.split('/')[2]);
 
-  await gives(ann, button(ann, 'Add pictures'), photos.slice(0, 3));
+  await gives(ann, button(ann, 'Add pictures or films'), photos.slice(0, 3));
   await sheet(ann).getByRole('textbox').fill('Nineteen of us went round Sharp Island this morning, and nobody got wet who didn’t want to. The #caves on the east side are open again, but only below half tide.');
   await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
   await sheet(ann).getByText('also outside the tribe').waitFor();
@@ -146,6 +146,12 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   await goes(bob, '#/t/activity');
   await bob.page.getByText('Rule 2: be kind').waitFor();
   await world.pictured(bob, 'tribes-activity');
+  await visits(ann, 'Members');
+  await button(ann, 'What to do with Cat').click();
+  await ann.page.getByRole('menuitem', { name: 'Report' }).click();
+  await sheet(ann).getByRole('radio', { name: 'Spam' }).check();
+  await button(ann, 'Report').click();
+  await until(['PERSON'], async () => (await ann.call('Reports.List', { conversation_id })).cases?.map((c) => c.about.kind));
   await visits(ann, 'Joined and left');
   await ann.page.getByText('Was banned · Ann').waitFor();
   await world.pictured(ann, 'tribes-records');
@@ -193,6 +199,8 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
   await button(sheet(ann), 'Bob').click();
   await world.pictured(ann, 'tribes-chosen');
+  await ann.page.reload(); // What was begun is still there, and for the same people.
+  await button(ann, 'Write to the tribe').click();
   await ann.goesOffline();
   await button(ann, 'Publish').click();
   await ann.page.getByRole('article', { name: 'sending' }).waitFor();
@@ -231,6 +239,7 @@ story('a post is only for its readers, also where it is shared or kept, and is s
 
   // A long list comes in pages, and what a blocked person has written goes at once.
   for (let i = 1; i <= 24; i++) await cat.call('Messages.Send', { conversation_id, content: { post: { text: { text: `Film ${i}. ${i === 24 ? 'w'.repeat(4000) : ''}` } } } });
+  await cat.says(conversation_id, '', { content: { text: { text: 'Film 25. #😀', entities: [{ type: 'hashtag', offset: 9, length: 2 }] } } }); // No address can hold half of an emoji.
   await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
   await bob.page.setViewportSize(phone.viewport);
   await goes(bob, `#/t/${conversation_id}`);
@@ -244,7 +253,7 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await until(true, () => back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight));
 
   // A thread is busy above 300 comments a minute, and these may fall into two.
-  const { posts: [{ seq }] } = await cat.call('Posts.List', { conversation_id, limit: 1 });
+  const { posts: [, { seq }] } = await cat.call('Posts.List', { conversation_id, limit: 2 });
   const thread = (await cat.call('Comments.Open', { conversation_id, seq })).conversation_id;
   await Promise.all(Array.from({ length: 604 }, (_, i) => cat.says(thread, `Remark ${i}`)));
   await opens(bob, 'Film 24.');
@@ -259,11 +268,19 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await bob.page.getByRole('textbox').fill('Too late');
   await bob.goesOffline();
   await button(bob, 'Send').click();
+  await bob.page.getByRole('textbox').fill('And another thing');
   await cat.call('Messages.Revoke', { conversation_id, seq });
   bob.link.mend();
   await button(bob.page.getByRole('article', { name: 'Not sent' }).filter({ hasText: 'Too late' }), 'Discard').click();
+  await bob.page.getByRole('article', { name: 'Not sent' }).getByText('And another thing').waitFor();
   await bob.page.keyboard.press('Escape');
   await chooses(bob, post(bob, 'Film 23.'), 'Block Cat');
   await button(bob, 'Block').click();
   await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+
+  // Who is blocked gets no event, and yet their open screen changes.
+  await ann.says(conversation_id, 'Good night');
+  await post(bob, 'Good night').waitFor();
+  await ann.call('Privacy.Block', { request_id: 'block', user_id: bob.id });
+  await gone(post(bob, 'Good night'));
 });

@@ -64,7 +64,7 @@ function One(shown: Shown) {
   const { group, member: m } = shown;
   const id = m.user_id!;
   const p = person(id);
-  const items = itemsFor(shown);
+  const items = [...itemsFor(shown), ...reporting(shown)];
   const menu = (e: globalThis.Event) => openMenu(e, t.whatToDoWith(nameOf(p)), items);
   const title = m.title || (m.role === 'OWNER' ? t.owner : m.role === 'ADMIN' && t.admin);
   const roles = rolesOf(group, m);
@@ -83,6 +83,10 @@ function One(shown: Shown) {
     </li>
   );
 }
+
+/** Only a tribe has moderators to whom a member can be reported. */
+const reporting = ({ group, member: { user_id } }: Shown): Item[] => (group?.type === 'TRIBE' && user_id !== me.value
+  ? [{ icon: 'flag', name: t.report, act: async () => (await import('../tribes/actions.tsx')).report({ conversation_id: group.conversation_id!, user_id }) }] : []);
 
 /** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
 function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {

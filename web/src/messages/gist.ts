@@ -10,7 +10,7 @@ export function gist(message: MessageSent | undefined): string {
   const c = message.content;
   if (!c) return t.cannotSee;
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
-  if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? t.photo : c.post.link?.url ?? t.post);
+  if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : c.post.link?.url ?? t.post);
   if (c.shared_post) return t.post;
   const kind = c.image ? (c.image.once ? t.photoOnce : t.photo) : c.video ? t.video : c.album ? t.album : c.file && (c.file.name || t.file);
   if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;

@@ -5,13 +5,13 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { each } from '../store/each.ts';
-import { me, nameOf, person, type Person } from '../store/state.ts';
+import { dialog, everybody, me, nameOf, person, type Person } from '../store/state.ts';
 import { PersonFace } from '../look/face.tsx';
 import { t } from '../text/index.ts';
 import { plain } from '../text/search.ts';
 import { asked, mention, type Written } from './marks.ts';
 
-/** Of a larger group the first ones are offered: the server does not search members. */
+/** The server does not search members. Of a larger group the first ones are offered, and those that `seek` finds. */
 const most = 500;
 const members = each<readonly string[]>([]);
 
@@ -26,10 +26,29 @@ async function ask(conversation: number) {
   members(conversation).value = found;
 }
 
-/** useMembers returns the other members while they are wanted, and asks for them each time. */
-export function useMembers(conversation: number, wanted: boolean): Person[] {
+/** seek finds members among the people whom this device has met, such as the authors on the screen, and by a whole username. */
+async function seek(conversation_id: number, name: string): Promise<string[]> {
+  const listed = new Set(members(conversation_id).value);
+  const met = matching(everybody().filter((p) => !listed.has(p.user_id)), name).map((p) => p.user_id);
+  const named = await call('Profiles.Find', { username: name }).then((r) => r.user_id ?? [], () => []);
+  const found = await call('Groups.GetMembers', { conversation_id, user_ids: met.concat(named) });
+  return (found.members ?? []).map((m) => m.user_id!);
+}
+
+/** pause is how long somebody stops typing before the server is asked, in ms. */
+const pause = 300;
+
+/** useMembers returns other members while a name is sought, which may be empty, and asks for them each time. */
+export function useMembers(conversation: number, sought: string | undefined): Person[] {
+  const wanted = sought !== undefined;
+  const further = useSignal<readonly string[]>([]);
   useEffect(() => { if (wanted) void ask(conversation).catch(() => {}); }, [wanted]);
-  return wanted ? members(conversation).value.filter((id) => id !== me.value).map(person) : [];
+  useEffect(() => {
+    if (!sought || (dialog(conversation)?.info?.members ?? 0) <= most) return;
+    const timer = setTimeout(() => seek(conversation, sought).then((ids) => { further.value = [...ids, ...further.value].slice(0, most); }, () => {}), pause);
+    return () => clearTimeout(timer);
+  }, [sought]);
+  return wanted ? [...new Set([...further.value, ...members(conversation).value])].filter((id) => id !== me.value).map(person) : [];
 }
 
 /** shown is how many names are offered at a time. */
@@ -54,7 +73,7 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const at = useSignal(0);
   const closed = useSignal(false);
   const begun = (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value ? asked(written.text, caret.value) : undefined;
-  const all = useMembers(conversation, Boolean(begun));
+  const all = useMembers(conversation, begun?.name);
   const found = begun ? matching(all, begun.name) : [];
   const now = Math.min(at.value, found.length - 1);
   const choose = (p: Person) => {

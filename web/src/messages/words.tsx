@@ -27,7 +27,7 @@ function drawn(text: string, from: number, to: number, parts: readonly Part[], t
 
 function mark({ type, value }: Part, text: string, inner: ComponentChildren, tagged?: Tagged): ComponentChildren {
   switch (type) {
-    case 'hashtag': return tagged ? <a class="mention" href={tagged(text.slice(1))}>{inner}</a> : inner;
+    case 'hashtag': return tagged && isHashtag(text) ? <a class="mention" href={tagged(text.slice(1))}>{inner}</a> : inner;
     case 'mention': return value === me.value ? <span class="me">{inner}</span> : value ? <button class="mention" tabIndex={-1} onClick={() => void openPerson(value)}>{inner}</button> : inner;
     case 'bold': return <b>{inner}</b>;
     case 'italic': return <em>{inner}</em>;
@@ -38,6 +38,9 @@ function mark({ type, value }: Part, text: string, inner: ComponentChildren, tag
     default: return inner;
   }
 }
+
+/** Anything can be marked as a hashtag, also half of an emoji, which no address can hold. */
+const isHashtag = (text: string) => /^#\P{Cs}+$/u.test(text);
 
 /** link adds where it leads if its text does not say so. With `dir`, the text around it cannot make it read backwards. */
 function link(url: string, text: string, inner: ComponentChildren): ComponentChildren {

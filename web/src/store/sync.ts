@@ -257,8 +257,11 @@ export function visit(conversation: number): () => void {
   return () => { visited.delete(conversation); stop?.(); };
 }
 
+/** doubt makes the screens of a tribe or a page ask again for what they show. */
+export const doubt = (conversation: number) => tell({ type: 'AccessChanged', body: {} } as Event, conversation);
+
 /** overhear hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
-export const overhear = (conversation: number) => watch(conversation, listener, () => tell({ type: 'AccessChanged', body: {} } as Event, conversation));
+export const overhear = (conversation: number) => watch(conversation, listener, () => doubt(conversation));
 
 /** page is how many messages are loaded at a time. */
 export const page = 60;

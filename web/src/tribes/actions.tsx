@@ -9,14 +9,14 @@ import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
 import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollNow } from '../messages/polls.ts';
-import { toTribe } from '../route.ts';
+import { go, toTribe } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { same } from './activity.ts';
 import { favourites } from './own.ts';
-import { later, type Rights } from './parts.tsx';
+import { later, toPost, toWall, type Rights } from './parts.tsx';
 import { authorOf, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
 import { say } from './words.ts';
@@ -26,6 +26,11 @@ export type At = ReturnType<typeof placeOf>;
 /** quietly is for what the page says by itself if the server refuses it. */
 export const quietly = () => {};
 
+/** refocus keeps the keyboard among the posts when what had the focus is deleted. */
+const refocus = () => requestAnimationFrame(() => {
+  if (document.activeElement === document.body) document.querySelector<HTMLElement>('.layer:not([inert]) .stack :is(a, button):not([tabindex="-1"])')?.focus({ preventScroll: true });
+});
+
 export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content, comments_closed } = item;
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
@@ -33,6 +38,10 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const poll = isPoll({ content }) && pollNow(conversation_id, seq);
   const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
+  const remove = () => {
+    if (location.hash === toPost(item)) go(toWall(item));
+    post('Messages.Revoke', { conversation_id, seq }).then(renew).then(refocus, quietly);
+  };
   openMenu(at, say.postMenu, [
     editable && { icon: 'write', name: t.edit, act: () => later(writing(), (m) => m.edit(item, renew)) },
     mine && { icon: 'eye', name: say.changeReaders, act: () => later(writing(), (m) => m.changeReaders(item, renew)) },
@@ -45,7 +54,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     kept && { icon: 'box', name: say.toFolder, act: () => askFor({ title: say.toFolder, field: say.folder, first: kept.folder, most: 32, action: t.save, optional: true, done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }) }) },
     copying(item),
     ...against(item, item, rights, { seq }),
-    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, () => void post('Messages.Revoke', { conversation_id, seq }).then(renew, quietly)) },
+    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, remove) },
   ], undefined, back);
 }
 
@@ -55,7 +64,7 @@ export function commentMenu(at: At, { item, thread, rights = [], deletes, refusa
     mine && !refused && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
     copying(c),
     ...against(item, c, rights, { place_id: thread, seq: c.seq }),
-    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deleteComment, say.deleteCommentSays, t.delete, () => void post('Messages.Revoke', { conversation_id: thread, seq: c.seq! }).then(renew, quietly)) },
+    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deleteComment, say.deleteCommentSays, t.delete, () => void post('Messages.Revoke', { conversation_id: thread, seq: c.seq! }).then(renew).then(refocus, quietly)) },
   ]);
 }
 
@@ -74,12 +83,12 @@ function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: stri
   ];
 }
 
-/** sanctions are what a moderator can do about a member. */
-export function sanctions(conversation: number, user: string | undefined, rights: Rights): Item[] {
+/** sanctions are what a moderator can do about a member. `alone`: nothing that they have written is at issue. */
+export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): Item[] {
   if (!user) return [];
   const all: (Item | false)[] = [
-    rights.includes('RESTRICT') && { icon: 'quiet', name: say.restrict, act: () => later(import('../groups/member.tsx'), (m) => void m.askRestrict(conversation, user)) },
-    rights.includes('BAN') && { icon: 'out', name: say.ban, bad: true, act: () => later(import('../groups/member.tsx'), (m) => void m.askBan(conversation, user)) },
+    rights.includes('RESTRICT') && { icon: 'quiet', name: alone ? say.restrictMember : say.restrict, act: () => later(import('../groups/member.tsx'), (m) => void m.askRestrict(conversation, user)) },
+    rights.includes('BAN') && { icon: 'out', name: alone ? say.banMember : say.ban, bad: true, act: () => later(import('../groups/member.tsx'), (m) => void m.askBan(conversation, user)) },
   ];
   return all.filter((item) => item !== false);
 }
@@ -112,7 +121,7 @@ function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
   return (
     <Sheet title={say.reportTitle}>
       <form class="form fixed reporting" onSubmit={submit}>
-        <p class="small soft">{say.reportSays}</p>
+        <p class="small soft prosaic">{what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays}</p>
         <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
         <label class="field tall"><textarea rows={2} maxLength={1024} dir="auto" placeholder={say.reportMore} aria-label={say.reportMore} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
         <footer class="ends"><button class="button main" disabled={!reason.value}>{t.report}</button></footer>

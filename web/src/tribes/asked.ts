@@ -3,9 +3,11 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import type { Refused } from '../api/link.ts';
+import { open, type Refused } from '../api/link.ts';
+import { follow } from '../profiles/presence.ts';
 import type { Sending } from '../store/outbox.ts';
-import { hear, type Heard } from '../store/sync.ts';
+import { dialog, me, person } from '../store/state.ts';
+import { doubt, hear, type Heard } from '../store/sync.ts';
 
 type Stale = (event: Heard) => unknown;
 
@@ -78,6 +80,23 @@ export function shifts(event: Heard, conversation: number | undefined): boolean 
   return Boolean(conversation) && event.conversation === conversation && [
     'AccessChanged', 'OwnRightsChanged', 'CustomRolesChanged', 'RoleChanged', 'GroupChanged', 'TribeChanged', 'TribeDissolving', 'TribeRestored', 'GroupDissolved', 'MessagesExpired',
   ].includes(event.type);
+}
+
+/**
+ * useAuthors notices that somebody whose words are on the screen may have blocked the person. No event says so, but their card then
+ * shows less. In a large tribe members see nothing of each other that could go, so no cards are followed there.
+ */
+export function useAuthors(conversation: number, authors: readonly { by?: string }[]) {
+  const ids = [...new Set(authors.flatMap(({ by }) => (by && by !== me.value ? by : [])))];
+  const info = dialog(conversation)?.info;
+  const small = info?.type === 'TRIBE' && !info.large;
+  useEffect(() => { if (small) follow(conversation, ids); }, [ids.join(), small, open.value]);
+  const shown = new Map(ids.map(person).map((p) => [p.user_id, [p.presence && !p.presence.roughly, p.may_write, p.avatar, p.bio].filter(Boolean).length]));
+  const before = useRef(shown);
+  useEffect(() => {
+    if ([...shown].some(([id, n]) => n < (before.current.get(id) ?? 0))) doubt(conversation);
+    before.current = shown;
+  }, [[...shown].join()]);
 }
 
 /** useWaiting returns what is on its way, and what has just arrived until the list has it, so that nothing blinks. */

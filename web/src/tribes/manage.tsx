@@ -121,9 +121,9 @@ function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = 
       <ul class="grounds">{reports.map((r, i) => <li key={i}><span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>{r.text && <span class="small soft prosaic">{r.text}</span>}</li>)}</ul>
       <p class="acts">
         {kind !== 'PERSON' && <button class="button bad" aria-haspopup="dialog" onClick={remove}>{say.removeIt}</button>}
-        <button class="button" onClick={() => void decide(false).catch(quietly)}>{say.dismiss}</button>
+        <button class="button" onClick={() => void decide(false).catch(quietly)}>{kind === 'PERSON' ? say.closeCase : say.dismiss}</button>
         <span class="grow" />
-        {sanctions(conversation_id, accused, rights).map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}
+        {sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}
       </p>
     </article>
   );

@@ -15,6 +15,9 @@ import './tribes.css';
 /** Rights are what the person may do where a post stands. A stranger has none. */
 export type Rights = readonly RightKind[];
 
+/** media are the types of files that they can put into a post. */
+export const media = (rights: Rights) => (rights.includes('SEND_FILMS') ? 'image/*,video/*' : 'image/*');
+
 /** toPost is the address of a post. That of a page which the person follows opens beside their chats. */
 export const toPost = ({ conversation_id = 0, seq = 0 }: PostItem) => (dialog(conversation_id)?.info?.page_of ? toChat : toTribe)(conversation_id, seq);
 

@@ -22,8 +22,8 @@ import type { Message } from '../store/log.ts';
 import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { brief, moment, number, t } from '../text/all.ts';
-import { same } from './activity.ts';
-import { shifts, useAsked } from './asked.ts';
+import { activity, same } from './activity.ts';
+import { shifts, useAsked, useAuthors } from './asked.ts';
 import { favourites } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
 import { say } from './words.ts';
@@ -63,6 +63,7 @@ interface Shown {
 export function Post({ item, renew, rights, pinned, away, children }: Shown) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
+  useAuthors(conversation_id, [item, ...item.latest ?? []]);
   const kept = favourites.value.some((f) => same(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
@@ -79,7 +80,7 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
         {!children && <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}><Icon name="chats" />{comments > 0 && number(comments)}</a>}
         <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}><Icon name="share" />{say.share}</button>
         <span class="grow" />
-        {item.page_of && dialog(conversation_id) && <span class="small faint"><Views conversation={conversation_id} seq={seq} /></span>}
+        {item.page_of && dialog(conversation_id) && <span class="small faint"><Views conversation={conversation_id} seq={seq} unlessNone /></span>}
         <button class="button hushed" aria-label={say.favourite} title={say.favourite} aria-pressed={kept} onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}><Icon name="star" /></button>
       </footer>
       {children ?? <Glance item={item} />}
@@ -91,6 +92,9 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
 export function Kept({ conversation, seq, listed, closed, instead, ...rest }: Omit<Shown, 'item' | 'renew'> & { conversation: number; seq: number; listed?: PostItem; closed?: number; instead?: ComponentChildren }) {
   const [{ value: item }, renew] = usePost(conversation, seq, listed);
   useEffect(() => { if (closed === seq) void renew(); }, [closed]); // Its comments were open.
+  const noticed = activity.value.find((n) => n.unread && same(n, { conversation_id: conversation, seq }))?.at;
+  const known = useRef(noticed).current;
+  useEffect(() => { if (noticed && noticed !== known) void renew(); }, [noticed]); // Somebody has answered the person.
   return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? <>{instead}</> : null;
 }
 
@@ -129,10 +133,10 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
-  if (!text.text && !pictures.length && !link) return <p class="soft">{gist(message.body)}</p>;
+  const host = hostOf(link?.url ?? '');
+  if (!text.text && !pictures.length && !host) return <p class="soft prosaic">{gist(message.body)}</p>;
   const { width = 3, height = 2 } = pictures[0]?.image ?? pictures[0]?.video ?? {};
   const ratio = pictures.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : ratios[pictures.length] ?? 1;
-  const host = hostOf(link?.url ?? '');
   return (
     <>
       {text.text && <Folded whole={whole}><Words said={text} tagged={(tag) => toWall(item, tag)} /></Folded>}

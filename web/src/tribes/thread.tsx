@@ -14,7 +14,7 @@ import { translated } from '../text/refusals.ts';
 import { brief, language, moment, t } from '../text/all.ts';
 import { commentMenu } from './actions.tsx';
 import { activity, same } from './activity.ts';
-import { shifts, useAsked, useHeard, useListed, useWaiting } from './asked.ts';
+import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './asked.ts';
 import { useField } from './field.tsx';
 import { browsed } from './own.ts';
 import { Nothing, sentence, toWall, Whose, type Rights } from './parts.tsx';
@@ -81,6 +81,10 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
         </Post>}
         {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
         {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
+        {item === null && begun.value.text && !begun.value.edits && <article class="card posted" aria-label={t.wasNotSent}>
+          <p class="prosaic">{begun.value.text}</p>
+          <footer class="acts fate"><p class="small faint">{t.wasNotSent}</p><button class="button little" onClick={() => void navigator.clipboard.writeText(begun.value.text)}>{t.copy}</button></footer>
+        </article>}
         {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
       </div></div></div>
       {item && thread && refusal.value !== undefined ? <div class="below-post">
@@ -164,6 +168,7 @@ function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; s
 const focus = () => document.getElementById('write')?.focus();
 
 function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: CommentItem; renew: () => Promise<void>; under?: CommentItem }) {
+  useAuthors(talk.item.conversation_id!, [c]);
   if (!c.content) return <p class="small faint absent">{say.commentGone}</p>;
   const { item, thread, begun } = talk;
   const edit = pending('Messages.Edit', thread).findLast((s) => s.request.seq === c.seq);
@@ -176,7 +181,7 @@ function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: Comm
         <p class="named"><Named by={c.by} />
           {c.answers && c.answers !== under?.by && <span class="tiny faint cut to-whom" dir="auto">{say.toWhom(authorOf({ by: c.answers }))}</span>}
           <time class="tiny faint" title={moment(c.at!)}>{brief(c.at!)}{c.edited_at ? ` · ${t.edited}` : ''}</time></p>
-        <Body item={{ ...item, seq: c.seq, at: c.at, by: c.by, content: edit?.request.content ?? c.content }} inside={thread} whole />
+        <Body item={{ ...item, seq: c.seq, at: c.at, by: c.by, content: edit?.request.content ?? c.content }} inside={thread} />
         <p class="acts">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
           {!talk.refusal && <button class="button hushed" onClick={answer}>{t.reply}</button>}

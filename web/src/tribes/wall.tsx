@@ -15,7 +15,7 @@ import { saidIn } from '../store/said.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { shifts, useHeard, useListed, useWaiting } from './asked.ts';
-import { later, Nothing, toWall, type Rights } from './parts.tsx';
+import { later, media, Nothing, toWall, type Rights } from './parts.tsx';
 import { Kept, Unsent } from './post.tsx';
 import type { Begin } from './write.tsx';
 import { say } from './words.ts';
@@ -33,7 +33,8 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
   const d = dialog(conversation);
   const { list, again, more } = useListed(
     (cursor) => (page ? call('Posts.OfPerson', { user_id: page, cursor, hashtag }) : call('Posts.List', { conversation_id: conversation, cursor, hashtag })),
-    (r) => r.posts, (event) => shifts(event, conversation) || (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
+    (r) => r.posts, (event) => shifts(event, conversation) || (!conversation && event.type === 'AccessChanged')
+      || (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
   );
   const posts = list?.items ?? [];
   const waiting = useWaiting(hashtag ? [] : saidIn(conversation), again);
@@ -53,7 +54,10 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
     const listed = posts.find((p) => p.seq === seq);
     return <Kept key={seq} conversation={listed?.conversation_id ?? conversation} seq={seq} listed={listed} rights={rights} pinned={pinned.includes(seq)} closed={opened ? undefined : last.current} />;
   };
-  const show = () => void fresh.show().then(() => end.current?.closest('.scroll')?.scrollTo({ top: 0 }));
+  const show = () => void fresh.show().then(() => requestAnimationFrame(() => {
+    end.current?.closest('.scroll')?.scrollTo({ top: 0 });
+    end.current?.parentElement!.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
+  }));
   const writes = d && rights.includes('SEND');
   return (
     <>
@@ -92,11 +96,12 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 }
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
-  const write = (begin?: Begin) => later(import('./write.tsx'), (m) => m.write(d, rights, begin));
+  const write = (begin?: Begin) => later(import('./write.tsx'), (m) => void m.write(d, rights, begin));
+  const adding = rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures;
   return (
     <div class="card prompt">
       <button class="grow" aria-haspopup="dialog" onClick={() => write()}><PersonFace id={me.value} size={36} />{d.info?.page_of ? say.writeOnPage : say.writeToTribe}</button>
-      {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={say.addPictures} title={say.addPictures} onClick={() => askFor('image/*', true, (files) => write({ files }))}><Icon name="photo" /></button>}
+      {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={adding} title={adding} onClick={() => askFor(media(rights), true, (files) => write({ files }))}><Icon name="photo" /></button>}
       {rights.includes('SEND_POLLS') && <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}><Icon name="poll" /></button>}
     </div>
   );

@@ -1,12 +1,12 @@
 // Writing a post, and changing one. Who will see it is said before it is published.
 
-import { signal, useSignal, type Signal } from '@preact/signals';
+import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/link.ts';
 import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '../api/types.gen.ts';
 import { itemsOf, takesCaption, withCaption } from '../files/content.ts';
 import { askFor } from '../files/offer.ts';
 import { examine, type Offered } from '../files/offered.ts';
-import { useAddress } from '../files/parts.tsx';
+import { length, useAddress } from '../files/parts.tsx';
 import { asItem, postWith } from '../files/send.ts';
 import { say as ofFiles } from '../files/words.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
@@ -17,12 +17,13 @@ import { matching, useMembers } from '../messages/mentions.tsx';
 import { PollFields, request, unasked, type Asked } from '../messages/newpoll.tsx';
 import { hostOf } from '../messages/parts.ts';
 import type { Dialog } from '../store/dialog.ts';
+import { load, save } from '../store/keep.ts';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { number, t } from '../text/all.ts';
 import { useAsked } from './asked.ts';
 import { useField } from './field.tsx';
-import type { Rights } from './parts.tsx';
+import { media, type Rights } from './parts.tsx';
 import { readersOf, textOf } from './post.tsx';
 import { tagged } from './tags.ts';
 import { say } from './words.ts';
@@ -34,23 +35,37 @@ interface Draft extends Written { pictures: readonly Offered[]; link?: string; p
 
 const blank: Draft = { text: '', pictures: [], readers: { kind: 'MEMBERS' } };
 
-/** drafts keep what was begun when its sheet is closed, for as long as the page is open. */
-const drafts = new Map<number, Signal<Draft>>();
+const drafts = new Map<number, Promise<Signal<Draft>>>();
+
+/** begun is what was written and not published. The device keeps it with its readers; its pictures last only as long as the page. */
+async function begun(conversation: number) {
+  const key = `post:${conversation}`;
+  const draft = signal({ ...blank, ...(await load<Draft>(key)).get(key) });
+  effect(() => {
+    const { text, marks, link, poll, readers } = draft.value;
+    void save(key, text || link || poll ? { text, marks, link, poll, readers } : undefined);
+  });
+  return draft;
+}
 
 export interface Begin { files?: File[]; poll?: boolean }
 
-export function write(d: Dialog, rights: Rights, { files = [], poll }: Begin = {}) {
-  const draft = drafts.get(d.conversation_id!) ?? signal(blank);
-  drafts.set(d.conversation_id!, draft);
+export async function write(d: Dialog, rights: Rights, { files = [], poll }: Begin = {}) {
+  const id = d.conversation_id!;
+  if (!drafts.has(id)) drafts.set(id, begun(id));
+  const draft = await drafts.get(id)!;
   if (poll || files.length) draft.value = { ...draft.value, poll: poll ? draft.value.poll ?? unasked : undefined };
-  void addPictures(draft, files);
+  void addPictures(draft, rights, files);
   openSheet(() => <Write dialog={d} rights={rights} draft={draft} />);
 }
 
-async function addPictures(draft: Signal<Draft>, files: File[]) {
+/** Films count as pictures here, for those who may send them. */
+async function addPictures(draft: Signal<Draft>, rights: Rights, files: File[]) {
   const all = await Promise.all(files.slice(0, mostPictures + 1).map(examine));
-  const pictures = [...draft.value.pictures, ...all.filter((f) => f.kind === 'picture')];
-  const wrong = pictures.length > mostPictures ? say.mostPictures(mostPictures) : all.some((f) => f.kind !== 'picture') ? ofFiles.noPicture : undefined;
+  const films = rights.includes('SEND_FILMS');
+  const fits = (f: Offered) => f.kind === 'picture' || (f.kind === 'film' && films);
+  const pictures = [...draft.value.pictures, ...all.filter(fits)];
+  const wrong = pictures.length > mostPictures ? say.mostPictures(mostPictures) : all.every(fits) ? undefined : films ? say.noMedia : ofFiles.noPicture;
   draft.value = { ...draft.value, pictures: pictures.slice(0, mostPictures), wrong };
 }
 
@@ -80,7 +95,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
   const taken = (e: Event, data: DataTransfer | null) => {
     if (!data?.files.length || data.types.includes('text/html')) return;
     e.preventDefault();
-    if (mayAdd) void addPictures(draft, [...data.files]);
+    if (mayAdd) void addPictures(draft, rights, [...data.files]);
   };
   const tool = (icon: IconName, name: string, act: () => void, on?: boolean) => <button type="button" class="icon" aria-label={name} title={name} aria-pressed={on} onClick={act}><Icon name={icon} /></button>;
   return (
@@ -89,14 +104,14 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
         <div class="scroll">
           {poll ? <PollFields asked={poll} change={(next) => set({ poll: next })} /> : <>
             <Text conversation={conversation_id} draft={draft} submit={submit} />
-            {pictures.length > 0 && <ul class="previews">{pictures.map((p) => <Preview key={p.file} file={p.file} remove={() => set({ pictures: pictures.filter((other) => other !== p) })} />)}</ul>}
+            {pictures.length > 0 && <ul class="previews">{pictures.map((p) => <Preview key={p.file} of={p} remove={() => set({ pictures: pictures.filter((other) => other !== p) })} />)}</ul>}
             {link !== undefined && <label class="field"><Icon name="hook" small /><input inputMode="url" dir="ltr" maxLength={2000} placeholder="https://" aria-label={t.link} aria-invalid={Boolean(url) && !hostOf(url)} value={link} onInput={(e) => set({ link: e.currentTarget.value })} /></label>}
           </>}
           {wrong && <p class="small wrong" role="alert">{wrong}</p>}
         </div>
         <Audience conversation={conversation_id} page={d.info?.page_of} readers={readers} set={(next) => set({ readers: next })} />
         <footer class="ends">
-          {mayAdd && tool('photo', say.addPictures, () => askFor('image/*', true, (files) => void addPictures(draft, files)))}
+          {mayAdd && tool('photo', rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures, () => askFor(media(rights), true, (files) => void addPictures(draft, rights, files)))}
           {!poll && rights.includes('SEND_LINKS') && tool('hook', say.addLink, () => set({ link: link === undefined ? '' : undefined }), link !== undefined)}
           {rights.includes('SEND_POLLS') && tool('poll', t.poll, () => set({ poll: poll ? undefined : unasked }), Boolean(poll))}
           <span class="grow small faint num">{!poll && text.length > longest - 500 && `${number(text.length)} / ${number(longest)}`}</span>
@@ -113,8 +128,13 @@ function Text<D extends Written>({ conversation, draft, submit }: { conversation
   return <><textarea class="draft" autofocus maxLength={longest} placeholder={say.whatIsNew} aria-label={say.postText} {...field.props} onKeyDown={keys} />{field.offered}</>;
 }
 
-function Preview({ file, remove }: { file: File; remove: () => void }) {
-  return <li class="tile"><img src={useAddress(file)} alt={file.name} /><button type="button" class="icon" aria-label={ofFiles.remove(file.name)} onClick={remove}><Icon name="x" small /></button></li>;
+function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: Offered; remove: () => void }) {
+  return (
+    <li class="tile">
+      <img src={useAddress(kind === 'film' ? poster : file)} alt={file.name} />{kind === 'film' && <span class="pill num">{length(duration_ms)}</span>}
+      <button type="button" class="icon" aria-label={ofFiles.remove(file.name)} onClick={remove}><Icon name="x" small /></button>
+    </li>
+  );
 }
 
 /** Audience chooses who sees a post, and says what that means. Who cannot post any more can still keep a post to themselves. */
@@ -138,7 +158,7 @@ function Audience({ conversation: conversation_id, page, readers, set }: { conve
 /** Chosen offers members as an @ does, because only they can be chosen. */
 function Chosen({ conversation, ids, set }: { conversation: number; ids: string[]; set: (ids: string[]) => void }) {
   const sought = useSignal('');
-  const members = useMembers(conversation, true);
+  const members = useMembers(conversation, sought.value.trim());
   const found = ids.length < mostChosen ? matching(members.filter((p) => !ids.includes(p.user_id)), sought.value.trim()) : [];
   const add = (id: string) => { set([...ids, id]); sought.value = ''; };
   const keys = (e: KeyboardEvent) => {
@@ -184,7 +204,7 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
   openSheet(Edit);
 }
 
-export const changeReaders = ({ conversation_id = 0, seq = 0, readers: old = {}, page_of }: PostItem, renew: () => Promise<void>) => openSheet(() => {
+export const changeReaders = ({ conversation_id = 0, seq = 0, readers: old = {}, page_of, comments }: PostItem, renew: () => Promise<void>) => openSheet(() => {
   const readers = useSignal(old);
   const submit = (e: Event) => {
     e.preventDefault();
@@ -195,7 +215,7 @@ export const changeReaders = ({ conversation_id = 0, seq = 0, readers: old = {},
     <Sheet title={say.changeReaders}>
       <form class="form scroll" onSubmit={submit}>
         <Audience conversation={conversation_id} page={page_of} readers={readers.value} set={(next) => { readers.value = next; }} />
-        <p class="small soft">{say.changeReadersSays}</p>
+        <p class="small soft">{say.changeReadersSays} {comments ? say.onlyFewer : ''}</p>
         <footer class="ends"><button class="button main" disabled={!complete(readers.value)}>{t.save}</button></footer>
       </form>
     </Sheet>

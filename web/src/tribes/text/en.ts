@@ -123,6 +123,8 @@ export const en = {
   postText: 'Text of the post',
   whatIsNew: 'What is new?',
   addPictures: 'Add pictures',
+  addMedia: 'Add pictures or films',
+  noMedia: 'This browser cannot show this file. Choose a JPEG, a PNG or an MP4.',
   addLink: 'Add a link',
   mostPictures: (n: number) => `A post has at most ${n} pictures.`,
   publish: 'Publish',
@@ -140,6 +142,7 @@ export const en = {
   nobodyNow: 'Now that is nobody.',
   changeReaders: 'Change who sees it',
   changeReadersSays: 'This also holds for its comments, and wherever it was shared.',
+  onlyFewer: 'A post with comments can only get fewer readers, and that cannot be undone.',
 
   // Comments
   commentsTitle: 'Comments',
@@ -165,6 +168,7 @@ export const en = {
   // Reports
   reportTitle: 'Report to the moderators',
   reportSays: 'The moderators of this tribe get a copy of it. Nobody is told who has reported it.',
+  reportMemberSays: (name: string) => `The moderators of this tribe get your report about ${name}. Nobody is told who has sent it.`,
   reportMore: 'What else should they know?',
   reported: 'Thank you. The moderators have your report.',
   reasons: {
@@ -185,6 +189,9 @@ export const en = {
   removeSays: 'It is deleted for everybody. Its author reads your reason.',
   reason: 'Reason',
   dismiss: 'Let it stay',
+  closeCase: 'Close the report',
+  restrictMember: 'Restrict',
+  banMember: 'Ban',
 
   // The person's own lists
   noActivity: 'Nothing new',

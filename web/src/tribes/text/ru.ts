@@ -124,6 +124,8 @@ export const ru: Words = {
   postText: 'Текст записи',
   whatIsNew: 'Что нового?',
   addPictures: 'Добавить фото',
+  addMedia: 'Добавить фото или видео',
+  noMedia: 'Браузер не может показать этот файл. Выберите JPEG, PNG или MP4.',
   addLink: 'Добавить ссылку',
   mostPictures: (n) => `В записи может быть не больше ${n} фото.`,
   publish: 'Опубликовать',
@@ -141,6 +143,7 @@ export const ru: Words = {
   nobodyNow: 'Сейчас таких нет.',
   changeReaders: 'Изменить, кто видит',
   changeReadersSays: 'Это касается и комментариев, и всех мест, где записью поделились.',
+  onlyFewer: 'У записи с комментариями круг читателей можно только сузить, и отменить это нельзя.',
 
   // Comments
   commentsTitle: 'Комментарии',
@@ -166,6 +169,7 @@ export const ru: Words = {
   // Reports
   reportTitle: 'Жалоба модераторам',
   reportSays: 'Модераторы племени получат копию. Никто не узнает, кто пожаловался.',
+  reportMemberSays: (name) => `Модераторы племени получат жалобу на участника: ${name}. Никто не узнает, кто пожаловался.`,
   reportMore: 'Что ещё им стоит знать?',
   reported: 'Спасибо. Жалоба у модераторов.',
   reasons: {
@@ -186,6 +190,9 @@ export const ru: Words = {
   removeSays: 'Это будет удалено у всех. Автор прочтёт причину.',
   reason: 'Причина',
   dismiss: 'Оставить',
+  closeCase: 'Закрыть жалобу',
+  restrictMember: 'Ограничить',
+  banMember: 'Исключить',
 
   // The person's own lists
   noActivity: 'Ничего нового',

@@ -124,6 +124,8 @@ export const zh: Words = {
   postText: '帖子正文',
   whatIsNew: '有什么新鲜事？',
   addPictures: '添加图片',
+  addMedia: '添加图片或视频',
+  noMedia: '此浏览器无法显示这个文件，请选择 JPEG、PNG 或 MP4。',
   addLink: '添加链接',
   mostPictures: (n) => `一篇帖子最多 ${n} 张图片。`,
   publish: '发布',
@@ -141,6 +143,7 @@ export const zh: Words = {
   nobodyNow: '目前没有这样的人。',
   changeReaders: '更改可见范围',
   changeReadersSays: '这同样适用于它的评论和所有分享出去的链接。',
+  onlyFewer: '已有评论的帖子只能缩小可见范围，且无法撤销。',
 
   // Comments
   commentsTitle: '评论',
@@ -166,6 +169,7 @@ export const zh: Words = {
   // Reports
   reportTitle: '向管理员举报',
   reportSays: '部落管理员会收到一份副本。没有人会知道是谁举报的。',
+  reportMemberSays: (name) => `部落管理员会收到你对${name}的举报。没有人会知道是谁举报的。`,
   reportMore: '还有什么需要说明？',
   reported: '谢谢，管理员已收到举报。',
   reasons: {
@@ -186,6 +190,9 @@ export const zh: Words = {
   removeSays: '内容将对所有人删除，作者会看到你写的理由。',
   reason: '理由',
   dismiss: '保留',
+  closeCase: '关闭举报',
+  restrictMember: '限制',
+  banMember: '封禁',
 
   // The person's own lists
   noActivity: '暂无互动',
