@@ -245,7 +245,7 @@ story('a post is only for its readers, also where it is shared or kept, and is s
   await goes(bob, `#/t/${conversation_id}`);
   await button(post(bob, 'Film 24.'), 'Read on').click();
   await fits(bob);
-  await post(bob, 'Film 5.').scrollIntoViewIfNeeded();
+  await post(bob, 'Film 6.').scrollIntoViewIfNeeded();
   await opens(bob, 'Film 1.');
   await comments(bob, 'The first was the best');
   await bob.page.keyboard.press('Escape');
