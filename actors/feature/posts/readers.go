@@ -142,8 +142,13 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
-	if err != nil || reader.Blocks || req.Kind != pb.Readers_FOLLOWERS {
-		return &pb.PostShownResponse{Yes: err == nil && !reader.Blocks}, nil
+	switch {
+	case err != nil || reader.Blocks:
+		return &pb.PostShownResponse{}, nil
+	case req.Kind == pb.Readers_CHOSEN && reader.Minor: // Otherwise any member could write to them where no moderator reads.
+		return &pb.PostShownResponse{Yes: user.IsFriend(v, user.PersonOf(v, req.Reader))}, nil
+	case req.Kind != pb.Readers_FOLLOWERS:
+		return &pb.PostShownResponse{Yes: true}, nil
 	}
 	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
 	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.Planted(v, entity.PostForFewer)}, err
@@ -161,7 +166,7 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	}
 	all := conversation.RightsOf(v, me)
 	resp := &pb.PostStandingResponse{
-		Reads: true, Member: me != nil, Moderates: conversation.ReadOneByOne(v) && all.Has(pb.Right_DELETE_MESSAGES),
+		Reads: true, Member: me != nil, Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members,
 	}
 	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)

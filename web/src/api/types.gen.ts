@@ -1290,6 +1290,7 @@ export type ReadersKind =
   | 'FOLLOWERS'
   /** Of the author. */
   | 'FRIENDS'
+  /** A minor among them reads it only if they are a friend of the author. */
   | 'CHOSEN'
   | 'ONLY_ME';
 
@@ -6387,7 +6388,7 @@ export interface SendReportRequest {
   seq?: number;
   user_id?: string;
   reason?: CaseReportReason;
-  /** Up to 1,024 characters. Moderators read it. */
+  /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned. */
   text?: string;
 }
 
