@@ -77,13 +77,8 @@ func RequireSender(v entity.Viewer) (*pb.Member, error) { return Require(v, pb.R
 // Member returns a current or former member by their user id, or nil, and whether they are
 // a current one.
 func Member(v entity.Viewer, userID string) (*pb.Member, bool) {
-	m := person(v, Named(v, userID))
+	m := person(v, v.Person(userID))
 	return m, present(m)
-}
-
-// Named returns the person with a user id.
-func Named(v entity.Viewer, userID string) entity.Caller {
-	return entity.Caller{Tenant: v.Self().Tenant, User: userID, Number: entity.UserNumber(v.Self().Tenant, userID)}
 }
 
 // person returns the row of a current or former member, or nil. If the conversation was

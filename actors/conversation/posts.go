@@ -263,7 +263,7 @@ func WhoReads(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Mem
 	var asks []*pb.PostShownRequest
 	var unsure []*pb.Member
 	for _, m := range members {
-		switch kind, may := ReaderOf(v, Named(v, m.UserId)).admits(post); {
+		switch kind, may := ReaderOf(v, v.Person(m.UserId)).admits(post); {
 		case may && kind == 0:
 			they = append(they, m)
 		case may:

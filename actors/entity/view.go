@@ -31,6 +31,7 @@ type Viewer interface {
 	view() *View
 	Self() Ref
 	Caller() Caller
+	Person(userID string) Caller
 	Now() time.Time
 	Latest() time.Time
 	Policy() *Policy
@@ -47,6 +48,11 @@ func (v *View) Self() Ref { return v.ref }
 // Caller returns the user for whom the call is made. For a tell it is the caller of the
 // command that sent it.
 func (v *View) Caller() Caller { return v.caller }
+
+// Person returns the user with an id in the tenant of this entity, who need not exist.
+func (v *View) Person(userID string) Caller {
+	return Caller{Tenant: v.ref.Tenant, User: userID, Number: UserNumber(v.ref.Tenant, userID)}
+}
 
 // Policy returns the policy of the tenant.
 func (v *View) Policy() *Policy { return v.policy }

@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/sim"
 )
 
 // games declares two types of content. Clients can send "dice" with the value 6. Only the
@@ -58,6 +59,7 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 	later := sent.At + 3_600_000
 	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: say("hello"), At: later})
 	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
+	c.Guests = sim.Guests{{}: {who.User}}
 	requests := map[string]func(*pb.Content) proto.Message{
 		"Messages.Send": func(c *pb.Content) proto.Message { return &pb.SendRequest{ConversationId: team, Content: c} },
 		"Messages.Edit": func(c *pb.Content) proto.Message {

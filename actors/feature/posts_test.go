@@ -158,15 +158,18 @@ func TestTheListsOfAPersonHaveLimits(t *testing.T) {
 	}
 }
 
-func TestABanThatDeletesMessagesDeletesCommentsUnderAllPosts(t *testing.T) {
+func TestABanThatDeletesMessagesDeletesThemEverywhereInTheTribe(t *testing.T) {
 	d := newDiscussion(t, 3)
 	for range 45 {
 		d.publish(say("news"))
 		d.send(d.people[1], d.thread, "canary")
 		d.send(d.people[2], d.thread, "stays")
 	}
+	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[1], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
+	d.enter(d.people[2], group)
+	d.send(d.people[1], group, "canary")
 	ban := &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true}
-	if _, refused := d.try(d.people[2], "Groups.Remove", ban); refused == nil || d.rowsWith("canary") != 45 {
+	if _, refused := d.try(d.people[2], "Groups.Remove", ban); refused == nil || d.rowsWith("canary") != 46 {
 		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.rowsWith("canary"))
 	}
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", ban)

@@ -28,7 +28,7 @@ type Wanted struct {
 func Cards(v *entity.View, who []Wanted) []entity.Answer[*pb.PersonItem] {
 	asks := make([]*pb.CardRequest, len(who))
 	for i, w := range who {
-		asks[i] = &pb.CardRequest{UserId: w.UserID, Direct: HasDirect(v, PersonOf(v, w.UserID))}
+		asks[i] = &pb.CardRequest{UserId: w.UserID, Direct: HasDirect(v, v.Person(w.UserID))}
 	}
 	introduce(v, who, asks)
 	cards := make([]entity.Answer[*pb.PersonItem], len(who))
@@ -67,7 +67,7 @@ func introduce(v *entity.View, who []Wanted, asks []*pb.CardRequest) {
 // ownSide adds to somebody's card what only the caller's own rows say. Whoever hides their
 // presence from somebody sees the presence of that person only roughly.
 func ownSide(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.PersonItem {
-	other := Other{Caller: PersonOf(v, card.UserId), Acquainted: known.Acquainted || known.Direct}
+	other := Other{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
 	card = card.CloneVT()
 	card.Friend, card.Blocked = IsFriend(v, other.Caller), HasBlocked(v, other.Caller)
 	if c := contact(v, other.Caller); c != nil {

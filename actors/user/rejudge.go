@@ -34,7 +34,7 @@ func Unfit(v entity.Viewer, req *pb.RejudgeRequest, act pb.Act) []string {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(req.People), func(id string) bool {
-		other := Other{Caller: PersonOf(v, id), Unchosen: true}
+		other := Other{Caller: v.Person(id), Unchosen: true}
 		return !req.Posed && (IsClose(v, other.Caller) || Approached(v, other, act) != Ignored)
 	})
 }

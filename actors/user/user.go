@@ -89,13 +89,7 @@ func SomebodyElse(v entity.Viewer, id string) (entity.Caller, error) {
 	case id == v.Caller().User:
 		return entity.Caller{}, entity.Errorf(entity.Invalid, "this is your own user id; name somebody else")
 	}
-	return PersonOf(v, id), nil
-}
-
-// PersonOf returns the user with an id in the tenant of this entity, who need not exist.
-func PersonOf(v entity.Viewer, id string) entity.Caller {
-	t := v.Self().Tenant
-	return entity.Caller{Tenant: t, User: id, Number: entity.UserNumber(t, id)}
+	return v.Person(id), nil
 }
 
 // TakePeople is entity.TakePage for rows about people, of which only the user ids are needed.

@@ -101,7 +101,7 @@ func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
 	d.Reports[i].At = tx.Now().UnixMilli()
 	latest := len(d.Reports) - 1
 	for i, r := range d.Reports {
-		if r.Close = user.IsClose(tx, user.PersonOf(tx, r.UserId)); r.Close {
+		if r.Close = user.IsClose(tx, tx.Person(r.UserId)); r.Close {
 			near++
 		} else {
 			latest = i

@@ -140,7 +140,7 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 // removed lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
 func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
-		clearBefore(tx, conversation.Named(tx, req.UserId).Number, tx.Head().Seq+1)
+		clearBefore(tx, tx.Person(req.UserId).Number, tx.Head().Seq+1)
 	}
 	return nil
 }
@@ -171,9 +171,10 @@ func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResp
 	return &pb.ClearThreadsResponse{}, nil
 }
 
+// clearComments also runs on the groups of a tribe, for their messages.
 func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommentsResponse, error) {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
-		tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: 1, Through: m.Readable[0].Through})
+		tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: 1, Through: tx.Head().Seq})
 	}
 	return &pb.ClearCommentsResponse{}, nil
 }
@@ -235,7 +236,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	} else if conversation.IsThread(tx) {
 		unlist(tx, gone.Seq)
 		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.Told() && author != "" && author != tx.Caller().User {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: conversation.Named(tx, author).Number})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
 		}
 	}
 	return nil

@@ -180,7 +180,7 @@ func discover(tx *entity.Tx, number, id string, later bool) bool {
 func miss(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
-		if row.UserId != "" && user.PersonOf(tx, row.UserId).Number == req.User {
+		if row.UserId != "" && tx.Person(row.UserId).Number == req.User {
 			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
 		}
 		if rows++; rows == pageRows {

@@ -209,7 +209,7 @@ func unblocked(tx *entity.Tx, who *pb.PersonUnblocked) error {
 
 func tellPair(tx *entity.Tx, id string, blocked bool) {
 	t := tx.Self().Tenant
-	other := user.Other{Caller: user.PersonOf(tx, id)}
+	other := user.Other{Caller: tx.Person(id)}
 	side, _ := approached(tx, other)
 	user.LeadsToPair(tx, tx.Caller().User, id)
 	tx.Tell(entity.Conversation(t, tx.DirectNumber(tx.Caller().User, id)), &pb.ShutDirectRequest{

@@ -89,7 +89,7 @@ func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
 }
 
 func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error) {
-	other := user.PersonOf(v, req.OtherId)
+	other := v.Person(req.OtherId)
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || !wants(v, other) {
 		return &pb.WillingResponse{}, nil
 	}
@@ -97,7 +97,7 @@ func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error
 }
 
 func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
-	if other := user.PersonOf(tx, req.UserId); wants(&tx.View, other) {
+	if other := tx.Person(req.UserId); wants(&tx.View, other) {
 		know(tx, other, req.Part)
 	}
 	return &pb.LearnEncounterResponse{}, nil
@@ -148,7 +148,7 @@ func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResp
 	var ids []string
 	ids, resp.Cursor = user.TakePeople(known.ScanAfter(v, nil, pb.EncounterKey{User: after}), limit, func(k pb.EncounterKey) uint64 { return k.User })
 	for _, id := range ids {
-		if row := shared(v, user.PersonOf(v, id)); row != nil {
+		if row := shared(v, v.Person(id)); row != nil {
 			part := meeting.PartOf(time.UnixMilli(row.At))
 			resp.People = append(resp.People, &pb.MetPerson{UserId: id, Part: uint32(part), Waved: row.Waved, Both: row.Waved && row.WavedAtMe})
 		}
@@ -173,7 +173,7 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	if err := cmp.Or(user.RequireSelf(tx), requireOn(tx)); err != nil {
 		return nil, err
 	}
-	other := user.PersonOf(tx, req.UserId)
+	other := tx.Person(req.UserId)
 	row := shared(&tx.View, other).CloneVT()
 	if row == nil {
 		return nil, entity.Errorf(entity.NotFound, "this person is not among those whom you have met")
@@ -203,13 +203,13 @@ func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterR
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	part(tx, user.PersonOf(tx, req.UserId))
+	part(tx, tx.Person(req.UserId))
 	return &pb.ForgetEncounterResponse{}, nil
 }
 
 // blocked forgets, so that the other person cannot tell the two apart.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	part(tx, user.PersonOf(tx, who.UserId))
+	part(tx, tx.Person(who.UserId))
 	return nil
 }
 

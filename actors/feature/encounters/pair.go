@@ -35,7 +35,7 @@ var (
 
 // met shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
-	other, part := user.PersonOf(tx, req.OtherId), meeting.Part(req.Part)
+	other, part := tx.Person(req.OtherId), meeting.Part(req.Part)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
 	if meetings.Has(tx, key) || tookBack(tx, req.Part, req.Word) || !agreed(tx, other) {
 		return &pb.MetResponse{}, nil
@@ -83,7 +83,7 @@ func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
 
 // reveal may run early. A time that is further away than any can be was set by a clock that was ahead.
 func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
-	other := user.PersonOf(tx, req.OtherId)
+	other := tx.Person(req.OtherId)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
 	row := meetings.Edit(tx, key)
 	switch left := time.UnixMilli(row.RevealAt).Sub(tx.Now()); {

@@ -122,7 +122,7 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	other := user.PersonOf(tx, req.OtherId)
+	other := tx.Person(req.OtherId)
 	user.LeadsToPair(tx, req.UserId, req.OtherId)
 	key, resp := pb.FriendKey{User: other.Number}, &pb.FriendToldResponse{}
 	request, asked := pending.Get(tx, pb.PendingFriendKey(key))

@@ -119,7 +119,7 @@ func live(p *pb.PendingFriend, now time.Time) bool { return p.GetUntil() > now.U
 // checkUser verifies that nobody is blocked and still a friend.
 func checkUser(v *entity.View, report func(sentence string)) {
 	for key, f := range user.Friends.Scan(v, nil) {
-		if user.HasBlocked(v, user.PersonOf(v, f.UserId)) {
+		if user.HasBlocked(v, v.Person(f.UserId)) {
 			report("the user has blocked their friend " + f.UserId)
 		}
 		if pending.Has(v, pb.PendingFriendKey(key)) {

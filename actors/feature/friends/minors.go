@@ -43,7 +43,7 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 // rejudged ends friendships and requests. A minor may ask anybody, if they know whom they ask.
 func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	for _, id := range user.Unfit(tx, req, pb.Act_SEND_MESSAGE) {
-		other := user.PersonOf(tx, id)
+		other := tx.Person(id)
 		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {
 		case asked && !p.Sent:
 			part(tx, other, pb.DecideFriendRequest_DECLINE)

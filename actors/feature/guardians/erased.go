@@ -25,7 +25,7 @@ func relativeErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 		wards.Delete(tx, key)
 		tx.Emit(&pb.WardsChanged{})
 	}
-	if g, ok := user.Guardians.Get(tx); ok && user.PersonOf(tx, g.UserId).Number == req.User {
+	if g, ok := user.Guardians.Get(tx); ok && tx.Person(g.UserId).Number == req.User {
 		user.Guardians.Delete(tx)
 		return restrict(tx, nil)
 	}

@@ -73,7 +73,7 @@ func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersRespons
 	}
 	minor := user.Minor(v)
 	for _, id := range req.Among {
-		if other := user.PersonOf(v, id); user.May(v, user.Other{Caller: other, Acquainted: true, Unchosen: minor}, pb.Act_SEE_LIVE).Allowed {
+		if other := v.Person(id); user.May(v, user.Other{Caller: other, Acquainted: true, Unchosen: minor}, pb.Act_SEE_LIVE).Allowed {
 			resp.Users = append(resp.Users, other.Number)
 		}
 	}

@@ -173,7 +173,7 @@ func (s *search) lookIn(area geo.Area) error {
 // lookAt leaves out somebody whose rows are damaged: an error would say that they are here.
 func (s *search) lookAt(id string) {
 	s.seen[id] = true
-	if !user.MayKnowWhere(s.View, user.PersonOf(s, id)) {
+	if !user.MayKnowWhere(s.View, s.Person(id)) {
 		return
 	}
 	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {

@@ -181,7 +181,7 @@ func approach(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResp
 }
 
 func avoids(v *entity.View, req *pb.AvoidsRequest) (*pb.AvoidsResponse, error) {
-	return &pb.AvoidsResponse{Yes: user.HasBlocked(v, user.PersonOf(v, req.UserId))}, nil
+	return &pb.AvoidsResponse{Yes: user.HasBlocked(v, v.Person(req.UserId))}, nil
 }
 
 // requireOwn returns an error if the caller, on whose page this runs, has none yet, or names

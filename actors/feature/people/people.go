@@ -60,7 +60,7 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
 	other := v.Caller()
 	if req.Towards != "" {
-		other = user.PersonOf(v, req.Towards)
+		other = v.Person(req.Towards)
 	}
 	account, _ := user.Accounts.Get(v)
 	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}

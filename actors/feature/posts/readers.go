@@ -138,7 +138,7 @@ func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse,
 
 // shown runs on the author of a post or a comment.
 func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
-	if !user.MayRead(v, user.PersonOf(v, req.Reader), req.Kind) {
+	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
 		return &pb.PostShownResponse{}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
@@ -146,7 +146,7 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 	case err != nil || reader.Blocks:
 		return &pb.PostShownResponse{}, nil
 	case req.Kind == pb.Readers_CHOSEN && reader.Minor: // Otherwise any member could write to them where no moderator reads.
-		return &pb.PostShownResponse{Yes: user.IsFriend(v, user.PersonOf(v, req.Reader))}, nil
+		return &pb.PostShownResponse{Yes: user.IsFriend(v, v.Person(req.Reader))}, nil
 	case req.Kind != pb.Readers_FOLLOWERS:
 		return &pb.PostShownResponse{Yes: true}, nil
 	}
@@ -156,9 +156,9 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 
 // standing runs on the tribe or the page, for the thread of a post.
 func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
-	reader, post := conversation.ReaderOf(v, conversation.Named(v, req.UserId)), v.Event(req.Seq)
+	reader, post := conversation.ReaderOf(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
-	if entity.Planted(v, entity.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: conversation.Named(v, req.UserId).Number}) {
+	if entity.Planted(v, entity.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})

@@ -79,7 +79,7 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 	if changed {
 		user.Rules.Put(tx, key, rule)
 		for _, id := range req.UserIds {
-			user.Retie(tx, user.PersonOf(tx, id).Number)
+			user.Retie(tx, tx.Person(id).Number)
 		}
 		tx.Emit(&pb.PrivacyChanged{Act: req.Act})
 	}

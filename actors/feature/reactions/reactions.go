@@ -264,8 +264,11 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	if err != nil {
 		return nil, err
 	}
-	if conversation.ReadOneByOne(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED) {
-		return nil, entity.Errorf(entity.Denied, "only the author of a post or a comment can see who has reacted to it")
+	switch {
+	case conversation.IsThread(v): // Under a page, these would be followers.
+		return nil, entity.Errorf(entity.Denied, "nobody can see who has reacted to a comment")
+	case conversation.ReadOneByOne(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):
+		return nil, entity.Errorf(entity.Denied, "only the author of a post can see who has reacted to it")
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
 	if err != nil {

@@ -111,6 +111,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	}
 	switch {
 	case req.Kind == pb.RoomStanding_OWNER:
+		tx.Spend(entity.Quota{Key: handovers, Every: time.Minute, Burst: 3, Refusal: "this room has just changed hands; try again in a minute"})
 		put(tx, crown(tx, req.UserId), pb.RoomStanding_ADMIN, 0)
 	case lasts > 0:
 		put(tx, req.UserId, req.Kind, tx.Now().Add(lasts).UnixMilli())
@@ -169,8 +170,9 @@ func census(v entity.Viewer) (staff []*pb.RoomStanding, others int) {
 	return staff, others
 }
 
-// crown makes somebody the owner, and returns the former one.
+// crown makes somebody the owner, and returns the former one. All sessions check again, because minors are here by who the owner is.
 func crown(tx *entity.Tx, user string) (former string) {
+	tx.SignalWatchers(&pb.AccessChanged{})
 	room := conversation.Rooms.Edit(tx)
 	former, room.OwnerId = room.OwnerId, user
 	conversation.Rooms.Put(tx, room)

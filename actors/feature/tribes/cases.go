@@ -80,7 +80,7 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 	var they []uint64
 	for m := range conversation.Moderators(tx) {
 		if m.UserId != about.Accused && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
-			they = append(they, user.PersonOf(tx, m.UserId).Number)
+			they = append(they, tx.Person(m.UserId).Number)
 		}
 	}
 	if len(they) > 0 {

@@ -6,7 +6,6 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/user"
 )
 
 // A group asks its tribe before it lets somebody in, and the tribe tells all its groups who has left.
@@ -178,7 +177,7 @@ func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGrou
 	page, cursor := conversation.MembersAfter(tx, after, limit)
 	said, err := askTribe(tx, page)
 	for _, id := range said.GetOutsiders() {
-		tx.Continue(&pb.TakeOutRequest{User: user.PersonOf(tx, id).Number})
+		tx.Continue(&pb.TakeOutRequest{User: tx.Person(id).Number})
 	}
 	if shut(tx); cursor != "" {
 		tx.Continue(&pb.ReviewTribeGroupRequest{Cursor: cursor})

@@ -107,17 +107,27 @@ func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	takeOutOfGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
-// banning reaches the groups of somebody who has left before their ban, which then has no event. If it is refused, nothing happens.
+// banning reaches the groups of somebody who has left before their ban, which then has no event, and deletes their messages there
+// if the ban says so. If it is refused, nothing happens.
 func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
-	if m, here := conversation.Member(tx, req.UserId); m != nil && !here && !m.Expelled && isTribe(tx) {
+	m, here := conversation.Member(tx, req.UserId)
+	if m == nil || !isTribe(tx) {
+		return nil
+	}
+	if !here && !m.Expelled {
 		takeOutOfGroups(tx, req.UserId, true)
+	}
+	if req.DeleteMessages {
+		for key := range groups.Scan(tx, nil) {
+			tell(tx, key.Conversation, &pb.ClearCommentsRequest{User: tx.Person(req.UserId).Number})
+		}
 	}
 	return nil
 }
 
 func takeOutOfGroups(tx *entity.Tx, id string, expelled bool) {
 	for key := range groups.Scan(tx, nil) {
-		tell(tx, key.Conversation, &pb.TakeOutRequest{User: user.PersonOf(tx, id).Number, Expelled: expelled})
+		tell(tx, key.Conversation, &pb.TakeOutRequest{User: tx.Person(id).Number, Expelled: expelled})
 	}
 }
 

@@ -644,7 +644,7 @@ export interface Methods {
   'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
   /**
    * Actors lists the people who reacted to a message. It is refused for the subscribers of a
-   * channel. In a tribe and in comments, it is only for the author.
+   * channel. In a tribe it is only for the author of the post, and in comments for nobody.
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
   /** Create creates a room, whose owner is the caller. */

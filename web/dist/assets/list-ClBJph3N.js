@@ -1,1 +1,0 @@
-export{n as askRemove}from"./list-ttmrbQ0G.js";

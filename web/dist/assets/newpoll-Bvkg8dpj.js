@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./newpoll-C7g8AUIo.js";

@@ -1,1 +1,0 @@
-import{gn as e,mn as t,nr as n}from"./first-vJla6_Os.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=n(new Map),a=e=>i.value.get(r(e));function o(t,n){i.value=new Map(i.value).set(r(t),n),e(r(t),n)}async function s(e){let n=(await t(r(e))).get(r(e));n!==void 0&&n<(a(e)??1/0)&&(i.value=new Map(i.value).set(r(e),n))}export{o as n,s as r,a as t};

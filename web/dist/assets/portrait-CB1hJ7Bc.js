@@ -1,1 +1,0 @@
-import{Ct as e,L as t,q as n,st as r}from"./first-vJla6_Os.js";function i({dialog:i,says:a,children:o}){return e(`div`,{class:`profile`,children:[e(r,{dialog:i,size:88}),e(`h2`,{dir:`auto`,children:n(i)}),e(`p`,{class:`small soft`,children:t(i)}),a&&e(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

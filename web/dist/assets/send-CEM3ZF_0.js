@@ -1,1 +1,0 @@
-export{t as asDocuments,n as blobsOf,r as cancel,i as postWith,a as progress,o as report,s as sendFiles,c as sendVoice}from"./send-43NZu_Xe.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-BIdh1G4S.js";

@@ -1,1 +1,0 @@
-import{cn as e,in as t,yt as n}from"./first-vJla6_Os.js";import{t as r}from"./all-DEpUkrAg.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

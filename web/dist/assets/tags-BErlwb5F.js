@@ -1,0 +1,1 @@
+var e=e=>e.split(/[,;，；、]|\s(?=[#＃])/).map(e=>e.replace(/^[#＃\s]+/,``).trim().toLowerCase()).filter(Boolean);export{e as t};

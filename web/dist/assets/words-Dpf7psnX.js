@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-AQ8vYsmu.js","assets/first-vJla6_Os.js","assets/first-D55kBpEY.css"])))=>i.map(i=>d[i]);
-import{Mn as e,qn as t}from"./first-vJla6_Os.js";var n={en:async()=>(await t(async()=>{let{en:e}=await import(`./en-B3JUsGlV.js`);return{en:e}},[])).en,ru:async()=>(await t(async()=>{let{ru:e}=await import(`./ru-AQ8vYsmu.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await t(async()=>{let{zh:e}=await import(`./zh-QT9CLhna.js`);return{zh:e}},[])).zh},r;await e(async e=>{r=await n[e]()});export{r as t};
