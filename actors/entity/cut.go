@@ -30,7 +30,7 @@ func (tx *Tx) deleteRange(lower, upper []byte) {
 			tx.local[key] = &slot{}
 		}
 	}
-	tx.cuts = append(tx.cuts, cut{lower: lower, upper: upper})
+	tx.cuts, tx.lastTable = append(tx.cuts, cut{lower: lower, upper: upper}), 0
 }
 
 // Drop deletes the events in [from, through] from the entity's log, as one write. Devices

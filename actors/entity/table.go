@@ -123,10 +123,16 @@ type Row[T any, M rowOf[T]] struct{ family[T, M] }
 // OneRow returns the table whose only row is of type T.
 func OneRow[T any, M rowOf[T]]() Row[T, M] { return Row[T, M]{familyOf[T, M]()} }
 
-// Get returns the row, and whether there is one, as Table.Get does.
+// Get returns the row, and whether there is one, as Table.Get does. To read it again costs nothing until another
+// such row is read: each hook of a message looks what type its conversation is.
 func (t Row[T, M]) Get(r Viewer) (M, bool) {
 	v := r.view()
-	return t.get(v, v.key(t.num, nil))
+	if v.lastTable != t.num {
+		row, _ := t.get(v, v.key(t.num, nil))
+		v.lastTable, v.lastRow = t.num, row
+	}
+	row := v.lastRow.(M)
+	return row, row != nil
 }
 
 // Has reports whether there is a row.

@@ -118,6 +118,9 @@ func (tx *Tx) put(table uint32, key []byte, s *slot) {
 
 // touch notes that this Step writes to a table.
 func (tx *Tx) touch(table uint32) {
+	if table == tx.lastTable {
+		tx.lastTable = 0
+	}
 	if !slices.Contains(tx.touched, table) {
 		tx.touched = append(tx.touched, table)
 	}

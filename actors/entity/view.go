@@ -24,6 +24,9 @@ type View struct {
 	budget  int      // rows that may still be read
 	inquiry *inquiry // nil in a command that has asked nothing
 	names   map[uint32]string
+
+	lastTable uint32 // the table with one row that was read last; 0: none, or it was written since
+	lastRow   any
 }
 
 // A Viewer is a *View or a *Tx. Both can read rows.
