@@ -117,6 +117,9 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")
 	}
+	if len(tx.quotas) > 0 && len(tx.order)+len(tx.cuts)+len(tx.logged)+len(tx.tells) > 0 {
+		panic("entity: a command that spends a quota has written, which a refusal could not take back")
+	}
 	if tx.emptied {
 		return m.emptied(tx, reply)
 	}

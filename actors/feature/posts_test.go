@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/wire"
@@ -190,5 +192,33 @@ func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
 	all := do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases
 	if len(all) != 3 || all[1].Content.GetText().GetText() != "abuse" {
 		t.Errorf("the cases are %v, want one for each version, and one about the person who has left", all)
+	}
+}
+
+func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
+	d := newDiscussion(t, 12)
+	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
+		for ; done <= 60; done++ {
+			if _, refused := d.try(who, method, req()); refused != nil {
+				break
+			}
+		}
+		return done
+	}
+	group := func() proto.Message { return &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"} }
+	if ofMember, ofOwner := until(d.people[1], "Tribes.CreateGroup", group), until(d.people[0], "Tribes.CreateGroup", group); ofMember != 5 || ofOwner != 45 {
+		t.Errorf("a member has created %d groups and the owner %d, want 5 and 45", ofMember, ofOwner)
+	}
+	open := func() uint32 {
+		return do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Open
+	}
+	d.limit("max_reports_per_day", 200)
+	for i, accused := range d.people[1:] {
+		until(d.people[1+(i+1)%11], "Reports.Send", func() proto.Message {
+			return &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(accused, d.tribe, "spam"), Reason: 1}
+		})
+		if want := uint32(min(50*(i+1), 500)); open() != want {
+			t.Fatalf("after reports about %d people there are %d cases, want %d", i+1, open(), want)
+		}
 	}
 }

@@ -40,7 +40,7 @@ func signal(tx *entity.Tx, thread *pb.Thread) {
 	if !last.After(tx.Now()) && tx.Now().Sub(last) < pace { // A time in the future is from a wrong clock.
 		if !thread.Due {
 			thread.Due = true
-			tx.TellAt(nil, last.Add(pace), &pb.AnnounceCommentsRequest{})
+			tx.TellAtUnsigned(nil, last.Add(pace), &pb.AnnounceCommentsRequest{})
 		}
 		return
 	}

@@ -39,7 +39,6 @@ func setAttribute(tx *entity.Tx, req *pb.SetRoomAttributeRequest) (*pb.SetRoomAt
 	default:
 		attributes.Put(tx, key, &pb.RoomAttribute{Key: req.Key, Value: req.Value})
 	}
-	spend(tx, pb.SayRequest_HIGH) // All guests get a frame, as for a message.
 	tx.Signal(&pb.RoomAttributeSet{Key: req.Key, Value: req.Value})
 	return &pb.SetRoomAttributeResponse{}, nil
 }

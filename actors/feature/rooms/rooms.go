@@ -121,7 +121,6 @@ func change(tx *entity.Tx, req *pb.ChangeRoomRequest) (*pb.ChangeRoomResponse, e
 	conversation.Info.Put(tx, info)
 	conversation.Rooms.Put(tx, room)
 	if now := infoOf(tx); !proto.Equal(old, now) {
-		spend(tx, pb.SayRequest_HIGH) // All guests get a frame, as for a message.
 		tx.Signal(&pb.RoomChanged{Room: now})
 	}
 	return &pb.ChangeRoomResponse{}, nil

@@ -111,7 +111,6 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	}
 	switch {
 	case req.Kind == pb.RoomStanding_OWNER:
-		tx.Spend(entity.Quota{Key: handovers, Every: time.Minute, Burst: 3, Refusal: "this room has just changed hands; try again in a minute"})
 		put(tx, crown(tx, req.UserId), pb.RoomStanding_ADMIN, 0)
 	case lasts > 0:
 		put(tx, req.UserId, req.Kind, tx.Now().Add(lasts).UnixMilli())

@@ -22,8 +22,6 @@ const (
 	speakerBurst = 5
 	// wholeRoom is the key of the quota that all speakers share. No user has this number.
 	wholeRoom = 0
-	// handovers is the key of the quota for changes of the owner, each of which makes all guests ask again.
-	handovers = 1
 )
 
 func say(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
