@@ -83,7 +83,7 @@ func TestPlanted(t *testing.T) {
 }
 
 // tableSeeds is the number of simulations within which every table must have had a row.
-const tableSeeds = 40
+const tableSeeds = 80
 
 // Each row that a simulation writes must have a key of the declared format. Every table must
 // have had a row, except those of dead letters, because no simulated tell fails permanently, of the

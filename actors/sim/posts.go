@@ -17,7 +17,7 @@ import (
 )
 
 // The oracle decides who may read which post and comment, from what people have asked for: audiences, visibility,
-// blocks, friendships and follows. Only bans are read from rows, because their timers end them.
+// blocks, friendships and follows. Only bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
 
 // A forum is what the oracle knows about a tribe, a page or a thread, besides its messages.
 type forum struct {
@@ -47,15 +47,12 @@ func newForum() forum {
 func (o *oracle) posted(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c, reply, writes := talked(ref, j, out), out.Reply, out.Writes
 	return func() {
-		if ref.Kind != pb.Kind_CONVERSATION {
-			return
-		}
 		for _, w := range writes {
 			if w.End == nil && entity.RefOfKey(w.Key) == ref {
 				o.notice(ref, w)
 			}
 		}
-		if c != nil {
+		if c != nil && ref.Kind == pb.Kind_CONVERSATION {
 			o.asked(c, reply)
 		}
 	}
@@ -66,6 +63,9 @@ func (o *oracle) notice(ref entity.Ref, w entity.Write) {
 	switch table, _ := o.w.reg.TableOf(w.Key); table { // An invalid key or row fails another check.
 	case "Ban":
 		o.talk(ref).forum.barred[last] = w.Val != nil
+	case "Age":
+		age := &pb.Age{}
+		o.minors[ref] = w.Val != nil && age.UnmarshalVT(w.Val) == nil && age.Band != pb.AgeBand_ADULT
 	case "CaseCopy":
 		f := &o.talk(ref).forum
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {

@@ -130,6 +130,16 @@ func (d *driver) quarrel() {
 	d.peekAt(post, func(c *entity.Call) { d.planned = append(d.planned, c) })
 }
 
+// judge plans that the owner of a tribe decides its cases.
+func (d *driver) judge() {
+	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.cases) == 0 })) {
+		return
+	}
+	for _, open := range d.talk.forum.cases {
+		d.plan(d.talk.owner(), "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.talk.ref.ID, CaseId: open, Remove: !d.one(4), Reason: "Be kind"})
+	}
+}
+
 // rule plans what the owner of a tribe does, and a ban that crosses a join of one of its groups.
 func (d *driver) rule() {
 	if !d.choose(d.about("Tribes.")) {
@@ -137,9 +147,6 @@ func (d *driver) rule() {
 	}
 	t, other := d.talk, d.pick(people...)
 	id, owner := t.ref.ID, t.owner()
-	for _, open := range t.forum.cases {
-		d.plan(owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: id, CaseId: open, Remove: d.one(2), Reason: "Be kind"})
-	}
 	d.planOneOf(owner, &pb.RestoreTribeRequest{ConversationId: id}, &pb.UnbanRequest{ConversationId: id, UserId: other})
 	d.plan(d.pick(owner, other), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{RequestId: d.text("request_id"), TribeId: id, Name: "Trips"})
 	group := d.planned[len(d.planned)-1].To.ID

@@ -89,8 +89,6 @@ func (o *oracle) own(ref entity.Ref, body proto.Message) {
 			o.friends[ref] = map[string]bool{}
 		}
 		o.friends[ref][b.UserId] = b.State == pb.FriendChanged_FRIEND
-	case *pb.AgeChanged:
-		o.minors[ref] = b.Band != pb.AgeBand_ADULT
 	case *pb.PersonUnblocked:
 		delete(o.blocked[ref], b.UserId)
 	}
