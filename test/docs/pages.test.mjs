@@ -14,7 +14,8 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
   assert.deepEqual(await barriers(page), []);
   await page.getByRole('button', { name: 'Contents' }).click();
   await page.getByLabel('Find a method').fill('groups create');
-  await page.getByRole('navigation').getByRole('link').click();
+  assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), ['Create', 'CreateLink', 'CreateRole']);
+  await page.getByRole('navigation').getByRole('link').first().click();
   await page.waitForURL('**/docs/Groups.Create');
   for (const [typed, status] of [['wrong', '401 unauthorized'], [token, '200 OK']]) {
     await page.getByLabel('Token').fill(typed);

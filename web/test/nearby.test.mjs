@@ -114,7 +114,11 @@ story('nearby: a move is told once, from any screen and after a reload, until th
     const before = (await lastFix()).at;
     await ann.context.setGeolocation(to);
     await ann.passes(15);
-    await until([true, cellOf(to)], async () => { const { at, said } = await lastFix(); return [at > before, said]; });
+    await until([true, cellOf(to)], async () => {
+      await ann.passes(0); // A page that was still busy with its last fix would only look again in a minute.
+      const { at, said } = await lastFix();
+      return [at > before, said];
+    });
   };
   await goes(berlin.home);
   await goes(berlin.work);
