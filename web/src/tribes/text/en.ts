@@ -49,7 +49,7 @@ export const en = {
   restrictedUntil: (when: string) => `A moderator has limited what you can do here, until ${when}.`,
   nameLost: 'Another tribe has taken a name like this one at the same moment, so yours is hidden. Choose another name in the settings.',
   dissolved: 'Dissolved',
-  endsAt: (when: string) => `This tribe was dissolved. You can read it until ${when}; then its posts and chats are deleted.`,
+  endsAt: (when: string) => `This tribe was dissolved. You can read it until ${when}; then its posts are deleted and its chats closed.`,
   restore: 'Restore',
   notHere: 'This tribe is not open to you',
   notHereSays: 'It is hidden or has ended, or the link is not complete. A member can invite you.',
@@ -58,7 +58,7 @@ export const en = {
   leaveSays: 'You also leave its chats. What you have written stays for the others.',
   dissolve: 'Dissolve tribe',
   dissolveAsk: 'Dissolve this tribe?',
-  dissolveSays: 'For some days members can still read, and you can restore it. Then its posts, comments and chats are deleted for good.',
+  dissolveSays: 'For some days members can still read, and you can restore it. Then its posts and comments are deleted for good. Its chats are closed, and their members keep what was said there.',
   yourMembership: 'Your membership',
   records: {
     WHAT_UNSPECIFIED: '', FOUNDED: 'Founded the tribe', JOINED: 'Joined', ADDED: 'Was added', INVITED: 'Accepted an invitation', LINKED: 'Came by a link',

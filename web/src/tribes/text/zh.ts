@@ -50,7 +50,7 @@ export const zh: Words = {
   restrictedUntil: (when) => `管理员限制了你在这里的操作，到 ${when} 为止。`,
   nameLost: '另一个部落同时使用了相似的名称，因此你的部落已被隐藏。请在设置中换一个名称。',
   dissolved: '已解散',
-  endsAt: (when) => `此部落已解散。${when} 之前仍可阅读，之后帖子和群聊将被删除。`,
+  endsAt: (when) => `此部落已解散。${when} 之前仍可阅读，之后帖子将被删除，群聊将被关闭。`,
   restore: '恢复',
   notHere: '你无法查看此部落',
   notHereSays: '它已隐藏或解散，或者链接不完整。成员可以邀请你。',
@@ -59,7 +59,7 @@ export const zh: Words = {
   leaveSays: '你也会退出它的群聊。你写过的内容仍会保留。',
   dissolve: '解散部落',
   dissolveAsk: '解散此部落？',
-  dissolveSays: '几天之内成员仍可阅读，你也可以恢复它。之后帖子、评论和群聊将被永久删除。',
+  dissolveSays: '几天之内成员仍可阅读，你也可以恢复它。之后帖子和评论将被永久删除。群聊将被关闭，其中的消息仍留在成员那里。',
   yourMembership: '你的进出记录',
   records: {
     WHAT_UNSPECIFIED: '', FOUNDED: '创建了部落', JOINED: '已加入', ADDED: '被添加', INVITED: '接受了邀请', LINKED: '通过链接加入',

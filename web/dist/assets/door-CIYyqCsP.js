@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./door-B35V09kw.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-hM-mP08p.js";import{t}from"./group-BXY9hGTd.js";import{qt as n}from"./first-djduLcHE.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

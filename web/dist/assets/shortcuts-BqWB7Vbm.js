@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-kv05vG-T.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-BIdh1G4S.js";
