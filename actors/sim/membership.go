@@ -49,6 +49,7 @@ func (o *oracle) placed(t *talk, written []membership, grows bool) {
 	for _, m := range written {
 		in := m.role != pb.Role_ROLE_UNSPECIFIED
 		switch {
+		case in && t.dissolved != 0 && t.roles[m.user] == m.role: // The row has changed before the page with it was closed.
 		case in && t.dissolved != 0:
 			o.w.fail("%s: %s is a member, although it was dissolved", t.ref, m.user)
 		case in && !t.present(m.user):
