@@ -31,6 +31,8 @@ type Policy struct {
 	Terms *Terms
 	// RunBy says who runs the server and how to reach them, in one line for users.
 	RunBy string
+	// Push says how the tenant can send notifications.
+	Push PushOffer
 	// Areas is the operator's *geo.Map; nil: the one that is built in. The kernel does not import that package, so
 	// that its clients need no C compiler.
 	Areas any

@@ -33,6 +33,7 @@ import (
 	"kith/actors/feature/presence"
 	"kith/actors/feature/privacy"
 	"kith/actors/feature/profiles"
+	"kith/actors/feature/push"
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/rooms"
@@ -65,6 +66,7 @@ var All = []entity.Feature{
 	pins.Feature,
 	polls.Feature,
 	reactions.Feature,
+	push.Feature, // Before receipts, which forgets whom a revoked message has mentioned.
 	receipts.Feature,
 	posts.Feature,
 	comments.Feature,

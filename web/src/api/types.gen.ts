@@ -638,6 +638,34 @@ export interface Methods {
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
   /** Find returns the user who has a username. */
   'Profiles.Find': [FindNameRequest, FindNameResponse];
+  /** Get returns what the server offers, the caller's settings, and whether the calling device has a token. */
+  'Push.Get': [GetPushRequest, GetPushResponse];
+  /**
+   * Register stores the token of the calling device, in place of the one that it had. It needs the consent `push`.
+   * The token ends when the device is signed out or forgotten, when another device or account registers it, when the
+   * consent is withdrawn, when its provider no longer knows it, and 270 days after it was last registered.
+   */
+  'Push.Register': [RegisterPushRequest, RegisterPushResponse];
+  /** Unregister deletes the token of the calling device. */
+  'Push.Unregister': [UnregisterPushRequest, UnregisterPushResponse];
+  /** SetSettings replaces the caller's settings, for all their devices. Dialogs.SetMuted mutes a single conversation. */
+  'Push.SetSettings': [SetPushSettingsRequest, SetPushSettingsResponse];
+  /**
+   * SetForeground says that the person is looking at the app on this device, or no longer. An app says it when it
+   * is shown or hidden, and repeats it every 45 seconds while it is shown, also on a device without a token.
+   *
+   * For a minute after `foreground: true`, pushes to all their devices are held back. The next call drops them, because
+   * the person was there. If none comes, or the person goes offline, they are sent. Each call also takes back the
+   * notifications of messages that the person has read meanwhile.
+   */
+  'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
+  /**
+   * SetEverything decides whether the caller is notified of all messages of a large conversation. By default,
+   * only those that mention them are pushed there.
+   */
+  'Push.SetEverything': [SetPushEverythingRequest, SetPushEverythingResponse];
+  /** GetEverything returns what the caller has chosen with SetEverything. */
+  'Push.GetEverything': [GetPushEverythingRequest, GetPushEverythingResponse];
   /** React sets the caller's reactions to a message. In a tribe there is no event about it. */
   'Reactions.React': [ReactRequest, ReactResponse];
   /** List returns the number of reactions to messages, and the caller's own reactions. */
@@ -909,6 +937,8 @@ export type Query =
   | 'Privacy.Explain'
   | 'Privacy.Blocked'
   | 'Profiles.Find'
+  | 'Push.Get'
+  | 'Push.GetEverything'
   | 'Reactions.List'
   | 'Reactions.Actors'
   | 'Rooms.Get'
@@ -1017,6 +1047,8 @@ export interface Events {
   PersonBlocked: PersonBlocked;
   PersonUnblocked: PersonUnblocked;
   ProfileChanged: ProfileChanged;
+  PushChanged: PushChanged;
+  PushRegistered: PushRegistered;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
   RoomSaid: RoomSaid;
@@ -5321,6 +5353,121 @@ export interface FindNameResponse {
  * again with People.Get.
  */
 export type ProfileChanged = Record<string, never>;
+
+export type PushAddressProvider =
+  | 'PROVIDER_UNSPECIFIED'
+  | 'WEB_PUSH'
+  | 'FCM'
+  | 'APNS'
+  /** Any other vendor: the tenant's own server gets the token and the notification. */
+  | 'WEBHOOK';
+
+/** A PushAddress says where the notifications for a device are sent. */
+export interface PushAddress {
+  provider?: PushAddressProvider;
+  /** At most 2,048 bytes. For WEB_PUSH, the endpoint of the subscription. */
+  token?: string;
+  /** Only for WEB_PUSH: the keys of the subscription, in base64url, as PushSubscription.toJSON() has them. */
+  p256dh?: string;
+  auth?: string;
+}
+
+export type GetPushRequest = Record<string, never>;
+
+export interface GetPushResponse {
+  /** Those that Register accepts. */
+  providers?: PushAddressProvider[];
+  /** The applicationServerKey for PushManager.subscribe, in base64url. */
+  vapid_key?: string;
+  settings?: PushSettings;
+  /** Of the calling device's token; PROVIDER_UNSPECIFIED: it has none. */
+  registered?: PushAddressProvider;
+}
+
+export interface RegisterPushRequest {
+  request_id?: string;
+  address?: PushAddress;
+}
+
+export type RegisterPushResponse = Record<string, never>;
+
+export interface UnregisterPushRequest {
+  request_id?: string;
+}
+
+export type UnregisterPushResponse = Record<string, never>;
+
+export interface SetPushSettingsRequest {
+  request_id?: string;
+  settings?: PushSettings;
+}
+
+export type SetPushSettingsResponse = Record<string, never>;
+
+export interface SetForegroundRequest {
+  foreground?: boolean;
+}
+
+export type SetForegroundResponse = Record<string, never>;
+
+export interface SetPushEverythingRequest {
+  request_id?: string;
+  conversation_id: number;
+  on?: boolean;
+}
+
+export type SetPushEverythingResponse = Record<string, never>;
+
+export interface GetPushEverythingRequest {
+  conversation_id: number;
+}
+
+export interface GetPushEverythingResponse {
+  on?: boolean;
+}
+
+/**
+ * PushChanged is sent when the user's settings for notifications have changed, or a device has lost its token.
+ * Push.Get returns the new state.
+ */
+export type PushChanged = Record<string, never>;
+
+/** PushRegistered is sent when a device of the user has got a new token. */
+export interface PushRegistered {
+  device_id?: string;
+}
+
+export type PushSettingsPreview =
+  /** The sender and the text. */
+  | 'PREVIEW_UNSPECIFIED'
+  /** The sender, and "New message". */
+  | 'SENDER'
+  /** Only "New message". */
+  | 'NOTHING';
+
+/**
+ * PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
+ * dialogs are never pushed, and where the person is discreet, a notification says only that there is a message.
+ */
+export interface PushSettings {
+  /** Nothing is pushed. */
+  off?: boolean;
+  /** Types of conversation whose messages are not pushed, as if each were muted. THREAD: answers to their posts and comments. */
+  muted_types?: ConversationType[];
+  preview?: PushSettingsPreview;
+  /** A mute also holds for messages that mention them. */
+  mute_mentions?: boolean;
+  /**
+   * Quiet hours, in minutes after midnight, below 1,440. Nothing is pushed from `quiet_from` until `quiet_until`, which may
+   * be on the next day. If both are the same, there are none.
+   */
+  quiet_from?: number;
+  quiet_until?: number;
+  /** Of the quiet hours: "Europe/Berlin". Empty: UTC. */
+  time_zone?: string;
+  /** Of words like "New message": "en", "ru" or "zh". Empty: "en". */
+  language?: string;
+}
 
 /**
  * ReactRequest contains all reactions of the caller to a message. They replace the earlier

@@ -1,0 +1,33 @@
+package entity
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"strconv"
+)
+
+// A PushOffer says which providers of notifications a tenant has configured. Web Push needs no configuration.
+type PushOffer struct {
+	FCM, APNs, Webhook bool
+	// PlainHTTP allows endpoints of Web Push without TLS.
+	PlainHTTP bool
+}
+
+// PushKey returns the key with which a tenant signs its requests to services of Web Push (VAPID, RFC 8292). Subscriptions
+// work only with the key for which they were made, so it comes from the secret of the store that has them.
+func (s Secret) PushKey(t Tenant) *ecdsa.PrivateKey {
+	for try := 0; ; try++ { // One hash in 2^32 is no key.
+		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), s.seal("vapid", t, strconv.Itoa(try))); err == nil {
+			return key
+		}
+	}
+}
+
+// PublicPushKey returns the public part of the tenant's PushKey, as an uncompressed point.
+func (v *View) PublicPushKey() []byte {
+	point, err := v.reg.secret.PushKey(v.ref.Tenant).PublicKey.Bytes()
+	if err != nil {
+		panic(fault{err})
+	}
+	return point
+}
