@@ -42,6 +42,29 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   await until(true, () => isInView(ann, 'and another one'));
 });
 
+story('who has just scrolled up stays there, also if a message comes before the browser tells of the scrolling', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  for (let i = 0; i < 40; i++) await bob.says(talk, `m-${i}`);
+  await until(true, () => isInView(ann, 'm-39'));
+  // A composer that shrinks moves the scroll position, too. That is not the person.
+  await ann.page.evaluate(() => addEventListener('scroll', (event) => event.stopPropagation(), true));
+  await ann.field.fill('1\n2\n3\n4\n5\n6');
+  await bob.says(talk, 'Still at the end');
+  await until(true, () => isInView(ann, 'Still at the end'));
+  await ann.field.fill('');
+  await bob.says(talk, 'And still');
+  await until(true, () => isInView(ann, 'And still'));
+
+  const top = () => ann.log.getByText('m-20', { exact: true }).evaluate((text) => text.getBoundingClientRect().top);
+  await ann.log.evaluate((log) => { log.scrollTop -= 450; });
+  const before = await top();
+  await bob.says(talk, 'Meanwhile');
+  await ann.sees('Meanwhile');
+  assert.equal(await top(), before, 'the text in view has moved');
+  await goToNewest(ann);
+  await until(true, () => isInView(ann, 'Meanwhile'));
+});
+
 story('a flood of messages is drawn in batches, so the page does not freeze', async (world) => {
   const ann = await world.person('Ann');
   const bob = await world.reader('Bob');
@@ -118,7 +141,7 @@ async function scrollUp(log, { step, until }) {
     log.scrollTop -= step;
     await frame();
     const moved = Math.round(text.getBoundingClientRect().top - before - step);
-    if (text !== log && text.isConnected && moved) jumps.push(moved);
+    if (text !== log && log.contains(text) && moved) jumps.push(moved);
     if (n % 20 === 0) largest = Math.max(largest, log.textContent.match(/m-\d+/g)?.length ?? 0);
   }
   return { frames: n, jumps, largest };

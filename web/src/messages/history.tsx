@@ -29,6 +29,8 @@ const aroundThem = 150; // The height of what stands above and below the message
 const shortest = 39;    // and of a message with one line.
 const othersAfter = 100;
 const screens = 2;
+/** Who is less than so many px above the end follows new messages. */
+const nearEnd = 40;
 
 /** A message that somebody was led to shines for a moment. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
@@ -105,7 +107,7 @@ class View {
   private jumps = 0; // How many wait for their messages.
   private written = 0;
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
-  private noted = { top: -1, sizes: '' }; // How things were when the anchor was chosen.
+  private noted = { top: -1, height: 0, sight: 0 }; // How things were when the anchor was chosen.
 
   constructor(conversation: number, fresh?: Fresh) {
     this.conversation = conversation;
@@ -125,7 +127,7 @@ class View {
   begin(box: HTMLElement) {
     this.box = box;
     this.toFresh();
-    const sizes = new ResizeObserver(() => { if (this.sizes() !== this.noted.sizes) this.settle(); });
+    const sizes = new ResizeObserver(() => { if (box.scrollHeight !== this.noted.height || box.clientHeight !== this.noted.sight) this.settle(); });
     sizes.observe(box);
     sizes.observe(box.firstElementChild!);
     const stop = hear((event) => {
@@ -156,6 +158,7 @@ class View {
     if (!box) return;
     const target = this.target && this.find(this.target);
     const anchor = this.anchor && this.find(this.anchor.seq);
+    if (this.hasLeftEnd()) this.atEnd = false;
     if (target) {
       this.atEnd = false;
       box.scrollTop += target.getBoundingClientRect().top - box.getBoundingClientRect().top - box.clientHeight / 4;
@@ -167,6 +170,16 @@ class View {
     }
     this.note();
     this.fill();
+  }
+
+  /**
+   * hasLeftEnd says that the person has scrolled up since the last note: the browser tells of that only with its next frame.
+   * It also scrolls up by itself, when the messages shrink or their box grows. That leaves no gap by the old or by the new sizes.
+   */
+  private hasLeftEnd(): boolean {
+    const { scrollTop, scrollHeight, clientHeight } = this.box!;
+    const { top, height, sight } = this.noted;
+    return scrollTop < top && Math.min(height, scrollHeight) - scrollTop - Math.max(sight, clientHeight) >= nearEnd;
   }
 
   scrolled() {
@@ -187,16 +200,15 @@ class View {
       last = Number(el.dataset.seq);
       this.anchor ??= { seq: last, top: r.top + this.box!.scrollTop };
     }
-    this.atEnd = this.below() < 40 && this.atNow();
+    this.atEnd = this.below() < nearEnd && this.atNow();
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
-    this.noted = { top: this.box!.scrollTop, sizes: this.sizes() };
+    this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
     if (last && !this.passing()) seen(this.conversation, last);
   }
 
   /** passing says that the view is on its way to a message. What it shows until then is not read. */
   private passing = () => this.jumps > 0 || this.shown().some((m) => m.seq === this.target);
 
-  private sizes = () => `${this.box!.scrollHeight} ${this.box!.clientHeight}`;
   private below = () => this.box!.scrollHeight - this.box!.scrollTop - this.box!.clientHeight;
   private find = (seq: number) => this.box!.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
 
@@ -265,6 +277,7 @@ class View {
     this.elsewhere.value = undefined;
     this.atEnd = true;
     this.anchor = this.target = undefined;
+    this.noted.top = -1; // Scrolling that came before this no longer counts.
     this.window.value = { from: messagesOf(this.log()).at(-step)?.seq ?? 0, to: Infinity };
     this.settle();
   }

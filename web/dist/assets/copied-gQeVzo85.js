@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./copied-4f8hWi4L.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-D-mzjaQ1.js";import{t}from"./group-Dim5ZX-7.js";import{qt as n}from"./first-D0lfHjNS.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

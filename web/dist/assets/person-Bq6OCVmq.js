@@ -1,1 +1,0 @@
-export{t as Person}from"./person-Dm6bf_sG.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-kv05vG-T.js";

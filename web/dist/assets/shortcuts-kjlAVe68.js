@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-CE-2xFI6.js";

@@ -1,1 +1,0 @@
-export{t as Alert,n as LiveStrip}from"./strip-BTk9FEO6.js";
