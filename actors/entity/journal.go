@@ -18,6 +18,7 @@ type Follower struct {
 	Name   string          // "webhooks"; how far it has come is stored under this name
 	Events []proto.Message // it gets events of these types
 	Past   bool            // a new follower also gets all events that are still in the logs
+	Index  *Index          // set if it keeps the index; then the host runs it without a handler
 
 	types  map[uint32]bool
 	number uint64
@@ -45,6 +46,9 @@ func (r *Registry) addFollowers(features []Feature) (errs []error) {
 			}
 			if r.followers[follower.Name] != nil || follower.Name == "" {
 				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, follower.Name))
+			}
+			if follower.Index != nil && r.Indexer() != nil {
+				errs = append(errs, fmt.Errorf("%s: the follower %s keeps the index already", f.Name, r.Indexer().Name))
 			}
 			r.followers[follower.Name] = &follower
 		}

@@ -52,3 +52,36 @@ func (v *View) LastCommitted(through, until uint64) (seq, stamp uint64) {
 	}
 	return low, lowStamp
 }
+
+// FirstSince returns a seq that divides the log at a time: all events below it are older,
+// and all others are not. The log may have no event at this seq. If the server's clock was
+// ever wrong, times do not always rise with seqs, and there may be several such places in the
+// log. The function then returns one of them.
+func (v *View) FirstSince(at int64) uint64 {
+	from, through := uint64(1), v.Head().Seq
+	for from <= through {
+		middle := from + (through-from)/2
+		last := uint64(0) // The first event at or after the middle, if it is older.
+		v.walk(middle, through, func(seq uint64, h *header) bool {
+			if v.happened(seq, h.at) < at {
+				last = seq
+			}
+			return false
+		})
+		if last != 0 {
+			from = last + 1
+		} else {
+			through = middle - 1
+		}
+	}
+	return from
+}
+
+// Skim yields the messages before a seq, newest first, with the number of their author. It looks up no names and decodes
+// nothing, so it is the way to read many messages. A body is only valid until yield returns, and says nothing about who may see it.
+func (v *View) Skim(before uint64, yield func(seq uint64, author uint32, body []byte) bool) {
+	v.messagesBefore(before, func(row loggedRow, h header) bool {
+		_, body, _ := parseEvent(row.seq, row.val) // It has been parsed once.
+		return yield(row.seq, h.by, body)
+	})
+}

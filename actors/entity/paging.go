@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"iter"
 	"strconv"
+	"strings"
 
 	"kith/actors/pb"
 )
@@ -63,6 +64,27 @@ func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err
 
 // Cursor returns the cursor for the page after the item with a number.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }
+
+// JoinCursor returns a cursor that consists of several numbers.
+func JoinCursor(numbers ...uint64) string {
+	var parts []string
+	for _, n := range numbers {
+		parts = append(parts, Cursor(n))
+	}
+	return strings.Join(parts, ".")
+}
+
+// SplitCursor returns the numbers of such a cursor, and whether it has as many as it should.
+func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
+	for part := range strings.SplitSeq(s, ".") {
+		n, err := strconv.ParseUint(part, 36, 64)
+		if err != nil {
+			return nil, false
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers, len(numbers) == count && JoinCursor(numbers...) == s
+}
 
 // TakePage returns the first rows, up to a limit and to MaxPageBytes, and the cursor for the next
 // page; empty: there is none. number returns the number of a row by which the list is sorted.

@@ -34,6 +34,9 @@ type Turn struct {
 	// Guests knows who is in a room. It is only for queries, too. nil: nobody is.
 	Guests Guests
 
+	// Index has the rows of the index. It is only for queries, too. nil: the node has none.
+	Index Reader
+
 	// Written returns a commit after which nothing of an entity was written, so that queries
 	// can skip it. nil: unknown.
 	Written func(Ref) uint64

@@ -131,6 +131,9 @@ func (v *View) key(table uint32, k Key) []byte {
 // tooMuch is the panic of a Step that exceeds a limit of its policy.
 type tooMuch struct{ what string }
 
+// ReadsLeft returns how many more rows of this entity may be read.
+func (v *View) ReadsLeft() int { return v.budget }
+
 // charge counts rows read against the policy.
 func (v *View) charge(n int) {
 	if v.budget -= n; v.budget < 0 {

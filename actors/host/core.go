@@ -84,6 +84,8 @@ type Config struct {
 
 	// Followers handle the events that features follow, by the names of entity.Follower.
 	Followers map[string]Follower
+	// Index has the rows of the follower that keeps an index; nil: the node has none.
+	Index IndexStore
 	// Adviser answers their questions to other servers; nil: all are refused.
 	Adviser Adviser
 
@@ -172,6 +174,7 @@ type Core struct {
 	outbox     outbox
 	followers  followers
 	tails      tails
+	indexer    *indexer   // nil: the node has no index
 	inspecting sync.Mutex // held while an inspection is recorded
 	timers     timers
 	sweeps     sweeps
@@ -220,7 +223,7 @@ func NewCore(cfg Config) (*Core, error) {
 	if err := c.intern(view); err != nil {
 		return nil, err
 	}
-	return c, errors.Join(checkPaces(cfg.Registry), c.follow(view, last), c.resume(view), c.sweeps.start(view))
+	return c, errors.Join(checkPaces(cfg.Registry), c.openIndex(last), c.follow(view, last), c.resume(view), c.sweeps.start(view))
 }
 
 type nobody struct{}

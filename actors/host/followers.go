@@ -155,12 +155,15 @@ func (fs *followers) progress() (all []*entity.Progress) {
 		f.stored.Store(come)
 		all = append(all, come)
 	}
+	if ix := fs.core.indexer; ix != nil {
+		all = append(all, &entity.Progress{Follower: ix.Name, Commit: ix.come.Load().Commit})
+	}
 	return all
 }
 
 // note adds an event to the journal if somebody wants it.
 func (fs *followers) note(e *entity.Event) {
-	if fs.core.tails.any.Load() {
+	if ix := fs.core.indexer; fs.core.tails.any.Load() || ix != nil && ix.Follows(e.Type.Number) {
 		fs.journal.Add(e)
 		return
 	}
@@ -201,6 +204,9 @@ func (fs *followers) tick() {
 		f.wake()
 		come := f.come.Load()
 		done, changed = min(done, come.Commit), changed || come != f.stored.Load()
+	}
+	if ix := fs.core.indexer; ix != nil {
+		done = min(done, ix.come.Load().Commit)
 	}
 	done = max(fs.core.tails.seen(fs.core.Clock.Elapsed(), done), fs.dropped)
 	if done > fs.dropped || changed {

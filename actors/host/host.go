@@ -71,6 +71,9 @@ func Start(cfg Config) (*Host, error) {
 	h.running.Go(func() { h.commit(ctx) })
 	h.running.Go(func() { h.release(ctx) })
 	h.running.Go(func() { h.tick(ctx) })
+	if h.indexer != nil {
+		h.running.Go(func() { h.index(ctx) })
+	}
 	h.workers.start()
 	actors{h}.Wake()
 	return h, nil
@@ -154,6 +157,23 @@ func (h *Host) tick(ctx context.Context) {
 			return
 		case <-tick.C:
 			h.Tick()
+		}
+	}
+}
+
+// index keeps the index up to date. After each piece of work it rests, so that messages come first.
+func (h *Host) index(ctx context.Context) {
+	for rest := time.Duration(0); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(rest):
+		case <-h.indexer.hurry:
+		}
+		began := time.Now()
+		more := h.IndexSome()
+		if rest = indexRest * time.Since(began); !more {
+			rest = max(rest, indexEvery)
 		}
 	}
 }

@@ -28,3 +28,45 @@ func (m *meter) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 	m.rows += max(1, rows)
 	return err
 }
+
+// A reading has what one query reads. It is one struct to save allocations.
+type reading struct {
+	store, index meter
+	lazy         lazyIndex
+}
+
+// withIndex returns the index for the query, or nil if the node has none.
+func (r *reading) withIndex() entity.Reader {
+	if r.lazy.core.indexer == nil {
+		return nil
+	}
+	r.index.Reader = &r.lazy
+	return &r.index
+}
+
+// A lazyIndex opens a view of the index when it is first read, because most queries never do.
+type lazyIndex struct {
+	core *Core
+	view entity.Snapshot
+}
+
+func (l *lazyIndex) open() entity.Reader {
+	if l.view == nil {
+		l.view = l.core.Index.Snapshot()
+	}
+	return l.view
+}
+
+func (l *lazyIndex) close() {
+	if l.view != nil {
+		l.core.giveBack(l.view)
+	}
+}
+
+// Get implements entity.Reader.
+func (l *lazyIndex) Get(key []byte) ([]byte, bool, error) { return l.open().Get(key) }
+
+// Scan implements entity.Reader.
+func (l *lazyIndex) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	return l.open().Scan(lower, upper, reverse, yield)
+}

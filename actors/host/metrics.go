@@ -52,6 +52,9 @@ func (c *Core) Register(r prometheus.Registerer) {
 			Name: "kith_host_follower_behind", Help: "Commits by which a follower is behind the journal.", ConstLabels: prometheus.Labels{"follower": f.Name},
 		}, f.behind))
 	}
+	if c.indexer != nil {
+		c.indexer.register(r)
+	}
 	for _, class := range append(c.Registry.SweptClasses(), sweptLetters) {
 		m.swept.WithLabelValues(class) // So that the first deletion is an increase.
 	}

@@ -13,12 +13,14 @@ func (c *Core) query(call *entity.Call, policy *entity.Policy, done func(entity.
 		}
 		view := c.reader(call.To)
 		defer c.giveBack(view)
-		read := meter{Reader: view}
-		out := c.Registry.Query(&read, call, entity.Turn{
+		read := &reading{store: meter{Reader: view}, lazy: lazyIndex{core: c}}
+		out := c.Registry.Query(&read.store, call, entity.Turn{
 			Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+			Index: read.withIndex(),
 		})
+		read.lazy.close()
 		c.note(call.Method.Name, &out)
-		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.rows, Bytes: read.bytes})
+		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.store.rows + read.index.rows, Bytes: read.store.bytes + read.index.bytes})
 	})
 }
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -185,35 +183,17 @@ func (c cursor) at() listed {
 	return listed{&pb.DialogItem{ConversationId: c.id, At: c.time}, c.rank}
 }
 
-func (c cursor) String() string { return joinNumbers(c.part, uint64(c.rank), uint64(c.time), c.id) }
+func (c cursor) String() string {
+	return entity.JoinCursor(c.part, uint64(c.rank), uint64(c.time), c.id)
+}
 
 func parseCursor(s string) (cursor, error) {
 	if s == "" {
 		return cursor{}, nil
 	}
-	n, ok := splitNumbers(s, 4)
+	n, ok := entity.SplitCursor(s, 4)
 	if !ok || n[1] > math.MaxUint32 {
 		return cursor{}, entity.Errorf(entity.Invalid, "the cursor is not one that this list gave")
 	}
 	return cursor{n[0], uint32(n[1]), int64(n[2]), n[3]}, nil
-}
-
-// joinNumbers encodes numbers as a string that clients return unchanged.
-func joinNumbers(numbers ...uint64) string {
-	var parts []string
-	for _, n := range numbers {
-		parts = append(parts, strconv.FormatUint(n, 36))
-	}
-	return strings.Join(parts, ".")
-}
-
-func splitNumbers(s string, count int) (numbers []uint64, ok bool) {
-	for part := range strings.SplitSeq(s, ".") {
-		n, err := strconv.ParseUint(part, 36, 64)
-		if err != nil {
-			return nil, false
-		}
-		numbers = append(numbers, n)
-	}
-	return numbers, len(numbers) == count && joinNumbers(numbers...) == s
 }

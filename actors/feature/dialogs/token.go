@@ -48,7 +48,7 @@ func checkOf(v *entity.View, salt, numbers []byte) []byte {
 
 // openToken returns a token of no data for one that was changed, or made by another store or for another user.
 func openToken(v *entity.View, s string) (token, error) {
-	if _, unsealed := splitNumbers(s, 4); s == "" || unsealed { // Devices may have kept one from before they were sealed.
+	if _, unsealed := entity.SplitCursor(s, 4); s == "" || unsealed { // Devices may have kept one from before they were sealed.
 		return token{}, nil
 	}
 	b, err := base64.RawURLEncoding.DecodeString(s)

@@ -47,7 +47,7 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // firstSince returns the seq of the first message that was sent at or after a time and that
 // the caller may see, or 0 if there is none. The time is in Unix milliseconds.
 func firstSince(v *entity.View, at int64) (seq uint64) {
-	reach, from := v.Reach(v.Caller()), firstEventSince(v, at)
+	reach, from := v.Reach(v.Caller()), v.FirstSince(at)
 	for _, in := range reach.Intervals {
 		if in.Through != 0 && in.Through < from {
 			continue
@@ -66,30 +66,6 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 		}
 	}
 	return seq
-}
-
-// firstEventSince returns a seq that divides the log at a time: all events below it are older,
-// and all others are not. The log may have no event at this seq. If the server's clock was
-// ever wrong, times do not always rise with seqs, and there may be several such places in the
-// log. The function then returns one of them.
-func firstEventSince(v *entity.View, at int64) uint64 {
-	from, through := uint64(1), v.Head().Seq
-	for from <= through {
-		middle := from + (through-from)/2
-		last := uint64(0) // The first event at or after the middle, if it is older.
-		v.Events(middle, through, false, func(e *entity.Event) bool {
-			if v.Happened(e).UnixMilli() < at {
-				last = e.Seq
-			}
-			return false
-		})
-		if last != 0 {
-			from = last + 1
-		} else {
-			through = middle - 1
-		}
-	}
-	return from
 }
 
 // before reads backwards, beginning below seq. It reads only the intervals that the caller may

@@ -1,0 +1,122 @@
+package entity
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+
+	"kith/actors/pb"
+)
+
+// An Index has rows that are computed from the logs of one kind of entity, so that queries can find something in them.
+// They are in a store of their own on each node, which is in no backup and can be thrown away at any time. So a query
+// must expect them to be late or missing, and must read in the log whatever they lead it to.
+type Index struct {
+	On      pb.Kind
+	Version uint32 // of the rows; an index with another one is built anew
+
+	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. If
+	// more is true, it is called again without changes when they are stored. It may get the same news twice, and its view
+	// may have later events.
+	Update func(v *View, news News) (writes []Write, more bool)
+}
+
+// News says what has happened in a log.
+type News struct {
+	Last    uint64   // seq of the last event that the follower wants
+	Changes []uint64 // seqs of those events that are no messages
+}
+
+// Indexer returns the follower that keeps the index, or nil.
+func (r *Registry) Indexer() *Follower {
+	for _, f := range r.followers {
+		if f.Index != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// Note adds an event to the news.
+func (r *Registry) Note(news *News, e Entry) {
+	if news.Last = max(news.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
+		news.Changes = append(news.Changes, e.Seq)
+	}
+}
+
+// UpdateIndex runs the Update of an index. rows is the durable view, and turn has the index.
+func (r *Registry) UpdateIndex(ix *Index, rows Reader, ref Ref, news News, turn Turn) (writes []Write, more bool, fault error) {
+	defer func() {
+		if page := recovered(recover(), Page{}); page.Err != nil {
+			writes, more, fault = nil, false, page.Fault
+		}
+	}()
+	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, turn.Policy)
+	v.now, v.inquiry.Turn, v.budget = turn.Now, turn, math.MaxInt // Update bounds its own work.
+	writes, more = ix.Update(v, news)
+	for i := range writes {
+		w := &writes[i]
+		if w.Key = v.indexKey(w.Key); w.End != nil {
+			w.End = v.indexKey(w.End)
+		}
+	}
+	return writes, more, nil
+}
+
+// Indexed returns a row that the index has about this entity, or nil. It is only for queries.
+func (v *View) Indexed(key []byte) []byte {
+	if v.inquiry.Index == nil {
+		return nil
+	}
+	val, _, err := v.inquiry.Index.Get(v.indexKey(key))
+	if err != nil {
+		panic(fault{fmt.Errorf("read the index: %w", err)})
+	}
+	return val
+}
+
+// ScanIndex yields the rows of the index about this entity whose keys are in [lower, upper). They are valid until yield returns.
+func (v *View) ScanIndex(lower, upper []byte, yield func(key, val []byte)) {
+	if v.inquiry.Index == nil {
+		return
+	}
+	err := v.inquiry.Index.Scan(v.indexKey(lower), v.indexKey(upper), false, func(key, val []byte) bool {
+		yield(key[refBytes:], val)
+		return true
+	})
+	if err != nil {
+		panic(fault{fmt.Errorf("read the index: %w", err)})
+	}
+}
+
+func (v *View) indexKey(key []byte) []byte {
+	return append(refKey(make([]byte, 0, refBytes+len(key)), v.ref), key...)
+}
+
+// ProgressKey returns the key at which an index says how far it has come. The index of another store, or of another
+// version, has no such row.
+func (ix *Index) ProgressKey(incarnation uint64) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{0xFF, 0xFF}, incarnation), ix.Version)
+}
+
+// NextLog returns the first entity with a log after a key, and the key after that log. It is nil if there is none.
+func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {
+	err = ReadLogs(rows, from, func(_ Key, e Entry) bool {
+		ref, next = e.Ref, logKey(nil, e.Ref, math.MaxUint64)
+		return false
+	})
+	return ref, next, err
+}
+
+// ShareBefore returns about which share of all entities comes before a key of NextLog, from 0 to 1.
+func ShareBefore(key Key) float64 {
+	if len(key) < refBytes {
+		return 0
+	}
+	return float64(binary.BigEndian.Uint16(key)) / Shards
+}
+
+// PastShard returns a key for NextLog that skips the rest of a shard.
+func PastShard(key Key) Key {
+	return append(binary.BigEndian.AppendUint16(nil, uint16(ShareBefore(key)*Shards)+1), make([]byte, refBytes-2)...)
+}

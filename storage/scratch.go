@@ -1,0 +1,130 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"kith/actors/entity"
+)
+
+// A Scratch is a store whose rows can be computed again. So it is never mended: if it cannot be opened, it is
+// thrown away. A disk that fails to store data is still a fault.
+type Scratch struct {
+	cfg Config
+
+	mu sync.RWMutex // guards db; views and purges hold it for reading
+	db *DB
+
+	purging  sync.Mutex // guards endPurge
+	endPurge context.CancelFunc
+}
+
+// scratchShare says how much less memory a Scratch gets than the store from which it is computed.
+const scratchShare = 8
+
+// OpenScratch opens the store in cfg.Dir, or creates an empty one in its place. Its rows are computed from another store.
+func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
+	const leastMemTable = 1 << 20
+	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
+	cfg.setDefaults()
+	s := &Scratch{cfg: cfg, endPurge: func() {}}
+	var err error
+	if s.db, err = Open(cfg); err == nil || errors.Is(err, ErrInUse) || errors.Is(err, ErrStuck) || errors.Is(err, ErrFull) {
+		return s, err
+	}
+	cfg.Logger.Warn("a store that can be built anew could not be opened, and is thrown away", "error", err)
+	return s, s.create()
+}
+
+func (s *Scratch) create() (err error) {
+	if err = s.cfg.disk().RemoveAll(s.cfg.Dir); err != nil {
+		return fmt.Errorf("storage: delete %s: %w", s.cfg.Dir, err)
+	}
+	db, err := Open(s.cfg)
+	if err == nil {
+		s.db = db
+	}
+	return err
+}
+
+// Commit is DB.Commit.
+func (s *Scratch) Commit(group []entity.Write) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.db.Commit(group)
+}
+
+// Snapshot is DB.Snapshot. Until it is closed, the same goroutine must call no other method.
+func (s *Scratch) Snapshot() entity.Snapshot {
+	s.mu.RLock()
+	return scratchView{s.db.Snapshot(), s}
+}
+
+type scratchView struct {
+	entity.Snapshot
+	of *Scratch
+}
+
+func (v scratchView) Close() error {
+	defer v.of.mu.RUnlock()
+	return v.Snapshot.Close()
+}
+
+// Damaged reports whether reading has met damage.
+func (s *Scratch) Damaged() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return len(s.db.Damaged()) > 0
+}
+
+// Bytes returns how much of the disk the store takes.
+func (s *Scratch) Bytes() uint64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.db.db.Metrics().DiskSpaceUsage()
+}
+
+// Discard deletes all rows, and their files. It waits for open views. An error is a fault: nothing can be read any more.
+func (s *Scratch) Discard() error {
+	s.purging.Lock()
+	defer s.purging.Unlock()
+	s.endPurge()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	empty := true
+	if err := s.db.Scan(nil, nil, false, func(_, _ []byte) bool { empty = false; return false }); err == nil && empty && len(s.db.Damaged()) == 0 {
+		return nil
+	}
+	err := s.db.Close()
+	if err == nil {
+		err = s.create()
+	}
+	if err != nil {
+		s.cfg.Fatal(err)
+	}
+	return err
+}
+
+// Purge is DB.Purge. If the rows are discarded meanwhile, it has nothing more to do.
+func (s *Scratch) Purge(ctx context.Context) error {
+	own, cancel := context.WithCancel(ctx)
+	defer cancel()
+	s.purging.Lock()
+	s.endPurge = cancel
+	s.mu.RLock()
+	s.purging.Unlock()
+	defer s.mu.RUnlock()
+	if err := s.db.Purge(own); own.Err() == nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// Close is DB.Close.
+func (s *Scratch) Close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.db.Close()
+}
