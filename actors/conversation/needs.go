@@ -11,7 +11,7 @@ import (
 // RequireContent returns an error if the caller may send messages, but not with this content. The feature groups calls it
 // for each message and each edit. A text without a link reads no row.
 func RequireContent(v entity.Viewer, c *pb.Content) error {
-	needs := needed(c)
+	needs := Needs(c)
 	if needs == 0 {
 		return nil
 	}
@@ -25,8 +25,8 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 	return nil
 }
 
-// needed returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
-func needed(c *pb.Content) (needs Rights) {
+// Needs returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
+func Needs(c *pb.Content) (needs Rights) {
 	texts := [2]string{Words(c)}
 	switch t := c.GetType().(type) {
 	case nil: // Nobody knows what a newer client shows of it.

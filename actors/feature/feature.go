@@ -37,6 +37,7 @@ import (
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/rooms"
+	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
@@ -71,6 +72,7 @@ var All = []entity.Feature{
 	posts.Feature,
 	comments.Feature,
 	browsing.Feature,
+	search.Feature,
 	presence.Feature,
 	profiles.Feature,
 	marks.Feature,

@@ -35,6 +35,10 @@ import (
 // are messages; $it is the message that the feature has sent, and $file the ref of a file of the owner.
 //
 //	away  zoe  Polls.Vote  seq: $it options: 1
+//
+// If a query needs more than the usual fields, the file has its requests. It shows what all of them show together.
+//
+//	asked  Search.Within  sought{words: "stays"}
 
 // viewers are the columns. The newcomer may not see what was sent before they joined.
 var viewers = []string{"owner", "member", "left", "removed", "returned", "newcomer", "stranger"}
@@ -267,7 +271,24 @@ func words(t *testing.T, m proto.Message) string {
 
 // ask makes a query as a user, about everything that exists.
 func (s *seeing) ask(m *entity.Method, user string) string {
-	req := m.New().ProtoReflect()
+	var shown []string
+	for _, line := range s.files {
+		if line.words[0] != "asked" || line.words[1] != m.Name {
+			continue
+		}
+		req := m.New()
+		if err := prototext.Unmarshal([]byte(strings.Join(line.words[2:], " ")), req); err != nil {
+			s.t.Fatalf("%s.seen: %v", line.feature, err)
+		}
+		shown = append(shown, s.askWith(m, user, req.ProtoReflect()))
+	}
+	if shown == nil {
+		return s.askWith(m, user, m.New().ProtoReflect())
+	}
+	return strings.Join(slices.Compact(strings.Fields(strings.Join(shown, " "))), " ")
+}
+
+func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message) string {
 	fields := req.Descriptor().Fields()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,

@@ -122,6 +122,10 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	if err := c.restoreErased(terminal); err != nil {
 		return err
 	}
+	// It has the words of the last store, and the server would only notice that at its start.
+	if err := os.RemoveAll(filepath.Join(c.Dest, indexFolder)); err != nil {
+		return fmt.Errorf("delete the old search index: %w", err)
+	}
 	if err := c.restoreFingerprints(from, terminal); err != nil {
 		return fmt.Errorf("restore the fingerprints of the keys: %w", err)
 	}

@@ -48,6 +48,7 @@ type commandLine struct {
 	Backup      BackupCmd      `cmd:"" help:"Copy the store and the files of a running server."`
 	Restore     RestoreCmd     `cmd:"" help:"Create a data folder from a backup."`
 	Files       FilesCmd       `cmd:"" help:"Find files that a running server has lost, and bytes that belong to none."`
+	Search      SearchCmd      `cmd:"" help:"Show how far the search index of a running server has come, and build it anew."`
 	Erase       EraseCmd       `cmd:"" help:"Delete a user and everything that the server stores about them."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`
 	Inspections InspectionsCmd `cmd:"" help:"List which operators have looked at people's data, and why."`

@@ -67,6 +67,9 @@ type Config struct {
 	Web bool `koanf:"web"`
 	// Docs turns on the API reference and the guides: /docs, /openapi.json and /llms.txt. Default true.
 	Docs bool `koanf:"docs"`
+	// Search turns on the index of messages, in the folder "index" of data_dir. Without it, a search
+	// only finds the latest messages of each conversation. Default true.
+	Search bool `koanf:"search"`
 	// MaxConnections bounds open WebSockets and raw TCP connections together. Default 10,000,
 	// or one for each 64 KiB of memory if that is less. The limit of open files
 	// (RLIMIT_NOFILE) must be large enough for these, for http.max_conns, for the store and
@@ -239,6 +242,7 @@ func Default() Config {
 
 		Web:                      true,
 		Docs:                     true,
+		Search:                   true,
 		MaxConnections:           10_000,
 		MaxConnectionsPerAddress: 200,
 		MaxUnauthenticated:       3000,

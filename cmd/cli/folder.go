@@ -21,6 +21,7 @@ import (
 // These are in a data folder.
 const (
 	storeFolder        = "store"
+	indexFolder        = "index" // of search
 	backupsFolder      = "backups"
 	certificatesFolder = "certificates"
 	fingerprintsFolder = "fingerprints" // of the keys; not among them, so that it stays if they are lost
@@ -31,7 +32,7 @@ const (
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
-	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, filesFolder, erasedFile, figuresFile, socketFile, restoredFile, purgedFile,
+	"keys", fingerprintsFolder, certificatesFolder, backupsFolder, filesFolder, indexFolder, erasedFile, figuresFile, socketFile, restoredFile, purgedFile,
 	storeFolder + storage.DraftSuffix, "lost+found",
 }
 

@@ -45,6 +45,7 @@ type node struct {
 	config     Config
 	log        *slog.Logger
 	db         *storage.DB
+	index      *storage.Scratch // nil: search is off
 	host       *host.Host
 	socket     *socket.Server
 	door       *httpapi.Door
@@ -109,10 +110,10 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	registry = registry.Keyed(n.db.Secret())
-	db := n.db // n is nil when an error is returned.
+	opened := n // n is nil when an error is returned.
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, db.Close())
+			err = errors.Join(err, opened.closeStores())
 		}
 	}()
 	tenants, hooks, err := config.policies()
@@ -134,14 +135,14 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	n.backups, err = config.backupDir()
-	if err = errors.Join(err, n.openDepot(registry)); err != nil {
+	if err = errors.Join(err, n.openDepot(registry), n.openIndex()); err != nil {
 		return nil, err
 	}
-	n.purger = newPurger(config, n.db, log)
+	n.purger = newPurger(config, n.db, n.index, log)
 	n.erased = &erasureList{webhooks: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,
-		Followers:  n.followers(),
+		Followers: n.followers(), Index: n.indexStore(),
 		ClockRight: clockRight, ClockSpeed: config.ClockSpeed, MaxUnreleasedBytes: unreleasedBytes(memoryOf(os.DirFS("/"))),
 		Brief: registry.Brief, Restored: n.restoredAt(),
 		Fatal: n.fatal,
@@ -432,8 +433,15 @@ func (n *node) stop(ctx context.Context) error {
 		closed,
 		n.host.Stop(ctx),
 		n.internal.Shutdown(ctx),
-		n.db.Close(),
+		n.closeStores(),
 	)
+}
+
+func (n *node) closeStores() error {
+	if n.index == nil {
+		return n.db.Close()
+	}
+	return errors.Join(n.index.Close(), n.db.Close())
 }
 
 // spareFiles is the number of file descriptors that are not counted one by one: for logs of
@@ -475,7 +483,7 @@ func (c Config) otherFiles() (n int) {
 			n += t.SignIn.Connections()
 		}
 	}
-	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + spareFiles
+	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
 // policies returns the policy of each tenant, with its terms and its map, and its webhook.

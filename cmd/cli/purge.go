@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -30,6 +31,7 @@ const (
 // neither put a purge off nor cause one.
 type purger struct {
 	db    *storage.DB
+	index *storage.Scratch // it has the words of messages; nil: there is none
 	every time.Duration
 	path  string
 	now   func() time.Time
@@ -43,8 +45,8 @@ type purger struct {
 }
 
 // newPurger continues where the last server was. For a new or restored store the first period begins now.
-func newPurger(config Config, db *storage.DB, log *slog.Logger) *purger {
-	p := &purger{db: db, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, purgedFile), now: time.Now, log: log}
+func newPurger(config Config, db *storage.DB, index *storage.Scratch, log *slog.Logger) *purger {
+	p := &purger{db: db, index: index, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, purgedFile), now: time.Now, log: log}
 	text, _ := keyfile.Read(p.path) // Then it is not known.
 	var incarnation uint64
 	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased); err != nil || incarnation != db.Incarnation() {
@@ -118,7 +120,9 @@ func (p *purger) due() time.Time {
 
 func (p *purger) purge(ctx context.Context) (took time.Duration, err error) {
 	began, since := p.now(), steady()
-	err = p.db.Purge(ctx)
+	if err = p.db.Purge(ctx); p.index != nil {
+		err = errors.Join(err, p.index.Purge(ctx))
+	}
 	if took = steady().Sub(since); err != nil {
 		return took, err
 	}

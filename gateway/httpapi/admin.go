@@ -40,6 +40,8 @@ type Admin interface {
 	Record(operator, tenant, user, what string) error
 	// Keys creates or revokes a server key, if the request says so, and lists those of the tenant.
 	Keys(KeysRequest) (Keys, error)
+	// Search says how far the search index has come. With rebuild, it first throws the index away.
+	Search(rebuild bool) (SearchIndex, error)
 	// Clock returns the time of the process and that of the machine.
 	Clock() Clock
 	// AcceptClock makes the process follow the machine's clock.
@@ -164,6 +166,13 @@ type Erased struct {
 	Places int       `json:"places"` // conversations and names that were told to forget the user
 }
 
+// A SearchIndex is the response of GET /admin/search and of POST /admin/search/rebuild.
+type SearchIndex struct {
+	Built    float64 `json:"built"`     // about which share of all conversations it has, from 0 to 1
+	BehindMs int64   `json:"behind_ms"` // for how long it has not caught up with new messages
+	Bytes    uint64  `json:"bytes"`     // on the disk
+}
+
 // A Clock is the response of GET /admin/clock and of POST /admin/clock/accept.
 type Clock struct {
 	Time     time.Time `json:"time"`     // the time that the process uses
@@ -260,9 +269,11 @@ func (i *Internal) actions() map[string]action {
 			n, err := a.ReplayDeadLetters()
 			return Replayed{n}, err
 		}},
-		admin + "export":       {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
-		admin + "clock":        {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
-		admin + "clock/accept": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock(), nil }},
+		admin + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
+		admin + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
+		admin + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock(), nil }},
+		admin + "search":         {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Search(false) }},
+		admin + "search/rebuild": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.Search(true) }},
 		admin + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req TailRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Who == "" {

@@ -74,6 +74,8 @@ func (*desk) Export(to io.Writer, who entity.Caller, language string) error {
 	return err
 }
 
+func (*desk) Search(bool) (SearchIndex, error) { return SearchIndex{}, nil }
+
 func (d *desk) AcceptClock() Clock {
 	c := d.Clock()
 	return Clock{Time: c.Machine, Machine: c.Machine, Followed: true}

@@ -711,6 +711,29 @@ export interface Methods {
   'Rooms.SetAttribute': [SetRoomAttributeRequest, SetRoomAttributeResponse];
   /** Attributes lists the attributes in the order of their keys, to somebody who may enter. */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
+  /**
+   * Messages finds messages and posts in all of the caller's dialogs, the latest first. It leaves out requests and
+   * hidden dialogs: use Within for these.
+   */
+  'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
+  /** Within finds messages in one conversation, or comments in one thread, the latest first. */
+  'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
+  /**
+   * Names finds the caller's contacts, friends and the people with whom they have a direct conversation, and their groups,
+   * channels and tribes. Other people are only found by their whole username.
+   */
+  'Search.Names': [SearchNamesRequest, SearchNamesResponse];
+  /** Members finds members of a group, a channel or a tribe by their names, if the caller may list them. */
+  'Search.Members': [SearchMembersRequest, SearchMembersResponse];
+  /**
+   * Frequent returns the people and groups to whom the caller writes most. Later messages count more: the weight of one
+   * falls to a third in four weeks. The list is computed from their messages each time, and is stored nowhere.
+   */
+  'Search.Frequent': [FrequentRequest, FrequentResponse];
+  /** SetFrequent turns that list off or on. When it is turned on again, only later messages count. */
+  'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
+  /** ForgetFrequent takes one dialog out of that list: only later messages to it count. */
+  'Search.ForgetFrequent': [ForgetFrequentRequest, ForgetFrequentResponse];
   /** Ways returns how people can sign in here. It is empty if they cannot. */
   'SignIn.Ways': [SignInWaysRequest, SignInWaysResponse];
   /**
@@ -946,6 +969,11 @@ export type Query =
   | 'Rooms.People'
   | 'Rooms.Standings'
   | 'Rooms.Attributes'
+  | 'Search.Messages'
+  | 'Search.Within'
+  | 'Search.Names'
+  | 'Search.Members'
+  | 'Search.Frequent'
   | 'SignIn.Ways'
   | 'Credentials.List'
   | 'Credentials.ShowLink'
@@ -5771,6 +5799,149 @@ export interface RoomAttribute {
   key?: string;
   value?: string;
 }
+
+export type SoughtKind =
+  /** Any. */
+  | 'KIND_UNSPECIFIED'
+  /** Also albums and posts with one. */
+  | 'PICTURE'
+  /** The same. */
+  | 'FILM'
+  | 'VOICE'
+  | 'FILE'
+  /** Also texts with one. */
+  | 'LINK'
+  | 'LOCATION';
+
+/** Sought says which messages are wanted. They must meet all of it, and it must not be empty. */
+export interface Sought {
+  /**
+   * Up to 256 characters, in up to 16 words. They are looked for in texts, captions, names of files, and titles of links,
+   * without regard to capitals and accents.
+   *
+   * An English or Russian word also finds its other forms, and a word of three letters or more finds those that begin with it.
+   * Chinese, Japanese, Korean and Thai are found anywhere in a sentence. Words in "quotation marks" must stand exactly so.
+   * Only if nothing is found, one typo is forgiven in each word of four letters or more, but not in its first letter.
+   */
+  words?: string;
+  /** User id of the author. */
+  from?: string;
+  /** Unix milliseconds: at or after this time. */
+  since?: number;
+  /** Unix milliseconds: before this time; 0: up to now. */
+  before?: number;
+  kind?: SoughtKind;
+}
+
+export interface SearchMessagesRequest {
+  sought?: Sought;
+  /** From the previous page, with the same `sought`; empty: the first. */
+  cursor?: string;
+  /** The default is 20, the maximum 50. */
+  limit?: number;
+}
+
+export interface SearchWithinRequest {
+  conversation_id: number;
+  sought?: Sought;
+  /** As in SearchMessagesRequest. */
+  cursor?: string;
+  limit?: number;
+}
+
+export interface SearchMessagesResponse {
+  found?: FoundMessage[];
+  /** Empty: there is no more. In a very long history a page may be short, or even empty, and still have a cursor. */
+  cursor?: string;
+  /** Nothing has these words, so these are messages with similar ones. */
+  forgiven?: boolean;
+  /** About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later. */
+  unindexed?: number;
+}
+
+/** A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. */
+export interface FoundMessage {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of the author; empty: it has none. */
+  by?: string;
+  kind?: SoughtKind;
+  /** Up to 160 characters around the first word that was found, with "…" where it is cut. */
+  excerpt?: string;
+  words?: FoundWord[];
+}
+
+/** A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does. */
+export interface FoundWord {
+  offset?: number;
+  length?: number;
+}
+
+export interface SearchNamesRequest {
+  /** Each must begin a word of the name, or the username. A typo is forgiven if nothing else is found. */
+  words?: string;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+}
+
+export interface SearchNamesResponse {
+  people?: PersonItem[];
+  conversations?: FoundConversation[];
+  /** Empty: there is no more. A page looks at up to 1,000 names, and may have none of them. */
+  cursor?: string;
+}
+
+export interface FoundConversation {
+  conversation_id?: number;
+  type?: ConversationType;
+  name?: string;
+  members?: number;
+}
+
+export interface SearchMembersRequest {
+  conversation_id?: number;
+  /** Each must begin a word of the name, or the username. */
+  words?: string;
+  cursor?: string;
+}
+
+export interface SearchMembersResponse {
+  people?: PersonItem[];
+  /** As in SearchNamesResponse. */
+  cursor?: string;
+}
+
+export type FrequentRequest = Record<string, never>;
+
+export interface FrequentResponse {
+  /** Up to 30, the most frequent first. */
+  people?: FrequentDialog[];
+  /** The same for groups, channels and tribes. */
+  groups?: FrequentDialog[];
+  off?: boolean;
+}
+
+export interface FrequentDialog {
+  conversation_id?: number;
+  /** Only of a person: their user id. */
+  peer?: string;
+}
+
+export interface SetFrequentRequest {
+  request_id?: string;
+  on?: boolean;
+}
+
+export type SetFrequentResponse = Record<string, never>;
+
+export interface ForgetFrequentRequest {
+  request_id?: string;
+  conversation_id?: number;
+}
+
+export type ForgetFrequentResponse = Record<string, never>;
 
 /** An Installation is the app that signs in. */
 export interface Installation {

@@ -1,0 +1,92 @@
+package search
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kith/actors/conversation"
+	"kith/actors/pb"
+)
+
+// textOf returns what can be found of a content.
+func textOf(c *pb.Content) string {
+	link := c.GetLink()
+	if link == nil {
+		link = c.GetPost().GetLink()
+	}
+	text := conversation.Words(c)
+	for _, more := range [...]string{c.GetFile().GetName(), link.GetTitle(), link.GetUrl(), c.GetLocation().GetName(), c.GetContact().GetName()} {
+		if text == "" {
+			text = more
+		} else if more != "" {
+			text += " · " + more
+		}
+	}
+	return text
+}
+
+// kindsOf returns the kinds of a content, the most telling first.
+func kindsOf(c *pb.Content) (kinds []pb.Sought_Kind) {
+	if c.GetLocation() != nil || c.GetLive() != nil {
+		return []pb.Sought_Kind{pb.Sought_LOCATION}
+	}
+	if c.GetType() == nil || c.GetSticker() != nil || c.GetSharedPost() != nil {
+		return nil
+	}
+	needs := conversation.Needs(c)
+	for kind, right := range [...]pb.Right_Kind{
+		pb.Sought_PICTURE: pb.Right_SEND_PICTURES, pb.Sought_FILM: pb.Right_SEND_FILMS, pb.Sought_VOICE: pb.Right_SEND_VOICE,
+		pb.Sought_FILE: pb.Right_SEND_FILES, pb.Sought_LINK: pb.Right_SEND_LINKS,
+	} {
+		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // The picture of a link is none.
+			kinds = append(kinds, pb.Sought_Kind(kind))
+		}
+	}
+	return kinds
+}
+
+func hasKind(c *pb.Content, kind pb.Sought_Kind) bool {
+	return kind == pb.Sought_KIND_UNSPECIFIED || slices.Contains(kindsOf(c), kind)
+}
+
+const (
+	// maxExcerptChars is the length of an excerpt: three lines on a phone.
+	maxExcerptChars = 160
+	// leadChars is how much of it stands before the first word that was found, so that one line shows that word.
+	leadChars = 24
+)
+
+// excerpt returns the part of a text around the first span, and where the spans are in it.
+func excerpt(text string, found []span) (string, []*pb.FoundWord) {
+	from, before, after := 0, "", ""
+	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].from]) > 2*leadChars {
+		from, before = found[0].from, "…"
+		for range leadChars {
+			_, size := utf8.DecodeLastRuneInString(text[:from])
+			from -= size
+		}
+		from += strings.IndexByte(text[from:found[0].from], ' ') + 1 // It begins with a whole word, if there is one.
+	}
+	to := from
+	for range maxExcerptChars {
+		_, size := utf8.DecodeRuneInString(text[to:])
+		to += size
+	}
+	if to < len(text) {
+		after = "…"
+	}
+	var words []*pb.FoundWord
+	last := from
+	for _, s := range found {
+		if s.from, s.to = max(s.from, last), min(s.to, to); s.from < s.to { // Two phrases may overlap.
+			words = append(words, &pb.FoundWord{Offset: units(before) + units(text[from:s.from]), Length: units(text[s.from:s.to])})
+			last = s.to
+		}
+	}
+	return before + strings.Map(inOneLine, text[from:to]) + after, words
+}
+
+func units(s string) uint32 { return uint32(conversation.UTF16Units(s)) }
+
+func inOneLine(r rune) rune { return max(r, ' ') }

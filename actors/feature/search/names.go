@@ -1,0 +1,206 @@
+package search
+
+import (
+	"strings"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Names are in no index. Each is read from its owner, so it is never out of date, and nobody is found by a name that they have given up.
+
+const (
+	// pageNames is how many names one page reads. 1,000: about 20 ms.
+	pageNames = 1000
+	// maxNamed is about how many of them it returns.
+	maxNamed = 50
+)
+
+// The lists in which names are looked for, one after the other.
+const (
+	amongDialogs = iota
+	amongContacts
+	amongFriends
+)
+
+// A known is a person or a conversation in one of these lists.
+type known struct {
+	list, number uint64 // its place
+	userID       string // empty: it is the conversation with that number
+
+	person *pb.PersonItem
+	group  *pb.FoundConversation
+}
+
+func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	exactly, err := parseName(req.Words, false)
+	if err != nil {
+		return nil, err
+	}
+	place, ok := entity.SplitCursor(req.Cursor, 2)
+	if req.Cursor == "" {
+		place = []uint64{amongDialogs, 0}
+	} else if !ok {
+		return nil, errCursor()
+	}
+	all, next := knownAfter(v, place[0], place[1])
+	if id := stranger(v, req.Words); id != "" && req.Cursor == "" {
+		all = append([]known{{userID: id}}, all...)
+	}
+	describe(v, all)
+	resp := named(all, exactly, next)
+	if len(resp.People)+len(resp.Conversations) == 0 && req.Cursor == "" {
+		loosely, _ := parseName(req.Words, true) // It has been checked.
+		resp = named(all, loosely, next)
+	}
+	return resp, nil
+}
+
+func parseName(typed string, forgive bool) (*phrases, error) {
+	p, err := parsePhrases(typed, manner{names: true, forgive: forgive})
+	if err == nil && len(p.all) == 0 {
+		err = entity.Errorf(entity.Invalid, "search for a name")
+	}
+	return p, err
+}
+
+func namesAtOnce(v *entity.View) int {
+	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/10)
+}
+
+// knownAfter returns the user's people and conversations after a place, each once, and the cursor for the rest.
+func knownAfter(v *entity.View, list, after uint64) (all []known, next string) {
+	left := namesAtOnce(v)
+	take := func(k known, wanted bool) bool {
+		if wanted {
+			all = append(all, k)
+		}
+		if left--; left == 0 {
+			next = entity.JoinCursor(k.list, k.number)
+		}
+		return left > 0
+	}
+	if list == amongDialogs {
+		for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
+			if !take(known{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.Erased && !isSaved(v, d.Peer)) {
+				return all, next
+			}
+		}
+		list, after = amongContacts, 0
+	}
+	if list == amongContacts {
+		for key, c := range user.Contacts.ScanAfter(v, nil, pb.SavedContactKey{User: after}) {
+			if !take(known{list: list, number: key.User, userID: c.UserId}, true) {
+				return all, next
+			}
+		}
+		list, after = amongFriends, 0
+	}
+	for key, f := range user.Friends.ScanAfter(v, nil, pb.FriendKey{User: after}) {
+		if !take(known{list: list, number: key.User, userID: f.UserId}, !user.Contacts.Has(v, pb.SavedContactKey(key))) {
+			break
+		}
+	}
+	return all, next
+}
+
+// isSaved reports whether somebody is among the user's contacts or friends.
+func isSaved(v *entity.View, userID string) bool {
+	if userID == "" {
+		return false
+	}
+	other := v.Person(userID)
+	return user.Contacts.Has(v, pb.SavedContactKey{User: other.Number}) || user.IsFriend(v, other)
+}
+
+// stranger returns the user id of whoever has a username, if the caller may find them and they are in none of the lists.
+func stranger(v *entity.View, typed string) string {
+	found, err := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: strings.TrimPrefix(strings.TrimSpace(typed), "@")})
+	if err != nil || isSaved(v, found.UserId) {
+		return ""
+	}
+	if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(v.Caller().User, found.UserId)}); ok && isListed(d) && d.Peer == found.UserId {
+		return ""
+	}
+	return found.UserId
+}
+
+// describe asks people and conversations for their names.
+func describe(v *entity.View, all []known) {
+	for i := range all {
+		if k := &all[i]; k.userID != "" {
+			k.person = user.Cards(v, []user.Wanted{{UserID: k.userID}})[0].Reply
+		} else {
+			k.group, _ = entity.Ask[*pb.FoundConversation](v, &pb.SearchTitleRequest{ConversationId: k.number}) // The user may have left.
+		}
+	}
+}
+
+// named returns the page of those whose names have some words.
+func named(all []known, words *phrases, next string) *pb.SearchNamesResponse {
+	resp := &pb.SearchNamesResponse{Cursor: next}
+	for i, k := range all {
+		if _, has := words.in(k.group.GetName()); has {
+			resp.Conversations = append(resp.Conversations, k.group)
+		} else if isCalled(k.person, words) {
+			resp.People = append(resp.People, k.person)
+		}
+		if len(resp.People)+len(resp.Conversations) == maxNamed && i < len(all)-1 {
+			resp.Cursor = entity.JoinCursor(k.list, k.number)
+			break
+		}
+	}
+	return resp
+}
+
+func isCalled(p *pb.PersonItem, words *phrases) bool {
+	_, has := words.in(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
+	return has
+}
+
+func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, error) {
+	if _, err := conversation.RequireMember(v); err != nil {
+		return nil, err
+	}
+	info := conversation.Of(v)
+	if info.Name == "" {
+		return &pb.FoundConversation{}, nil // A page does not say how many follow it.
+	}
+	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members}, nil
+}
+
+// members reads the list that the caller could page through, so the same rules hide subscribers.
+func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	words, err := parseName(req.Words, false)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.SearchMembersResponse{Cursor: req.Cursor}
+	for left := namesAtOnce(v); left > 0 && len(resp.People) < maxNamed/2; {
+		list, err := entity.Ask[*pb.GroupMembersResponse](v, &pb.GroupMembersRequest{ConversationId: req.ConversationId, Cursor: resp.Cursor, Limit: maxNamed / 2})
+		if err != nil {
+			return nil, err
+		}
+		var who []user.Wanted
+		for _, m := range list.Members {
+			who = append(who, user.Wanted{UserID: m.UserId, Via: req.ConversationId})
+		}
+		for _, card := range user.Cards(v, who) {
+			if isCalled(card.Reply, words) {
+				resp.People = append(resp.People, card.Reply)
+			}
+		}
+		if left, resp.Cursor = left-max(1, len(who)), list.Cursor; resp.Cursor == "" {
+			break
+		}
+	}
+	return resp, nil
+}

@@ -1,0 +1,179 @@
+package search
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/blevesearch/snowballstem"
+	"github.com/blevesearch/snowballstem/english"
+	"github.com/blevesearch/snowballstem/russian"
+
+	"kith/actors/entity"
+)
+
+const (
+	// maxSoughtChars and maxSoughtWords bound what somebody looks for: a long sentence.
+	maxSoughtChars = 256
+	maxSoughtWords = 16
+	// leastBegun is the shortest word that also finds longer ones, and its other forms. "an" would find half of all messages.
+	leastBegun = 3
+	// leastForgiven is the shortest word in which a typo is forgiven. Shorter words are mostly one typo apart.
+	leastForgiven = 4
+)
+
+// A manner says how loosely words are compared.
+type manner struct {
+	names   bool // each word finds all that begin with it
+	forgive bool // and those that are one typo away
+}
+
+// A phrases is what somebody looks for. A text must have all of them.
+type phrases struct {
+	all  []phrase
+	text terms // of the text that was looked at last
+}
+
+// A phrase has words that must stand together: those in quotation marks, and those that were typed without a space, as in "wi-fi".
+type phrase []word
+
+// A word finds terms. The index has terms as they were written, and stems are only computed here: so the index costs less, and a
+// better stemmer needs no new one. All terms that a word finds begin with its first letter, and so are in one row of each block.
+type word struct {
+	term    []byte
+	begins  bool   // it also finds longer terms
+	stem    string // it also finds terms with this stem; empty: none
+	root    []byte // all of these begin so
+	forgive bool
+}
+
+// parsePhrases returns the phrases that somebody has typed.
+func parsePhrases(typed string, m manner) (*phrases, error) {
+	if len(typed) > utf8.UTFMax*maxSoughtChars || utf8.RuneCountInString(typed) > maxSoughtChars || len(strings.Fields(typed)) > maxSoughtWords {
+		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxSoughtWords, maxSoughtChars)
+	}
+	p := &phrases{}
+	quotes := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "«", `"`, "»", `"`, "「", `"`, "」", `"`)
+	for i, part := range strings.Split(quotes.Replace(typed), `"`) {
+		if i%2 == 1 {
+			p.add(part, nil)
+			continue
+		}
+		for field := range strings.FieldsSeq(part) {
+			p.add(field, &m)
+		}
+	}
+	return p, nil
+}
+
+// add adds a phrase. Its last word is compared in a manner, unless that is nil.
+func (p *phrases) add(text string, m *manner) {
+	p.text.split(text)
+	var words phrase
+	for i, t := range p.text.all {
+		w := word{term: bytes.Clone(p.text.at(i))}
+		switch letters := utf8.RuneCount(w.term); {
+		case t.unspaced:
+			w.begins = true // In the text, the last character may be followed by another one.
+		case m != nil && i == len(p.text.all)-1:
+			w.begins, w.forgive = m.names || letters >= leastBegun, m.forgive && letters >= leastForgiven
+			if !m.names && letters >= leastBegun {
+				w.stem = stemOf(w.term)
+				w.root = rootOf(w.stem)
+			}
+		}
+		words = append(words, w)
+	}
+	if len(words) > 0 {
+		p.all = append(p.all, words)
+	}
+}
+
+// forgives reports whether a typo is forgiven in any word.
+func (p *phrases) forgives() bool {
+	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].forgive })
+}
+
+// in returns where a text has the phrases, in the order of the text, and whether it has all of them.
+func (p *phrases) in(text string) (found []span, all bool) {
+	if len(p.all) == 0 {
+		return nil, true
+	}
+	p.text.split(text)
+	for _, words := range p.all {
+		before := len(found)
+		for i := 0; i+len(words) <= len(p.text.all); i++ {
+			if words.at(&p.text, i) {
+				found = append(found, span{p.text.all[i].from, p.text.all[i+len(words)-1].to})
+			}
+		}
+		if len(found) == before {
+			return nil, false
+		}
+	}
+	slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
+	return found, true
+}
+
+// at reports whether a text has the phrase from a term on.
+func (words phrase) at(text *terms, first int) bool {
+	for i := range words {
+		if !words[i].finds(text.at(first + i)) {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *word) finds(term []byte) bool {
+	switch {
+	case term[0] != w.term[0]:
+		return false
+	case bytes.HasPrefix(term, w.term) && (w.begins || len(term) == len(w.term)):
+		return true
+	case w.stem != "" && bytes.HasPrefix(term, w.root) && stemOf(term) == w.stem:
+		return true
+	}
+	return w.forgive && oneTypoApart(term, w.term)
+}
+
+// stemOf returns the stem of an English or a Russian word, and nothing for other scripts.
+func stemOf(term []byte) string {
+	env := snowballstem.NewEnv(string(term))
+	switch first, _ := utf8.DecodeRune(term); {
+	case 'a' <= first && first <= 'z':
+		english.Stem(env)
+	case 'а' <= first && first <= 'я':
+		russian.Stem(env)
+	default:
+		return ""
+	}
+	return env.Current()
+}
+
+// rootOf returns what the forms of a stem begin with. The English stemmer may change a last letter: "happy" has the stem "happi".
+func rootOf(stem string) []byte {
+	if len(stem) > 2 && strings.ContainsAny(stem[len(stem)-1:], "iey") {
+		stem = stem[:len(stem)-1]
+	}
+	return []byte(stem)
+}
+
+// oneTypoApart reports whether a letter after the first one was left out, added, mistyped or swapped with the next.
+func oneTypoApart(a, b []byte) bool {
+	if max(len(a)-len(b), len(b)-len(a)) > utf8.UTFMax {
+		return false
+	}
+	for first := true; ; first = false {
+		ra, sizeA := utf8.DecodeRune(a)
+		rb, sizeB := utf8.DecodeRune(b)
+		if ra == rb && sizeA > 0 {
+			a, b = a[sizeA:], b[sizeB:]
+			continue
+		}
+		restA, restB := a[sizeA:], b[sizeB:]
+		swapped := bytes.HasPrefix(restA, b[:sizeB]) && bytes.HasPrefix(restB, a[:sizeA]) && bytes.Equal(restA[sizeB:], restB[sizeA:])
+		return !first && (swapped || bytes.Equal(restA, restB) || bytes.Equal(restA, b) || bytes.Equal(a, restB))
+	}
+}

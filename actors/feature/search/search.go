@@ -1,0 +1,220 @@
+// Package search finds messages, people and conversations.
+//
+// terms.go cuts texts into terms, and phrases.go compares them with what somebody has typed. index.go keeps the index,
+// walk.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
+// search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
+package search
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is search.
+var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
+	entity.FollowedBy(entity.Follower{
+		Name:   "search",
+		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}},
+		Index:  &entity.Index{On: pb.Kind_CONVERSATION, Version: indexVersion, Update: update},
+	}),
+	entity.Query(messages),
+	entity.Query(within),
+	entity.Query(part),
+
+	entity.Query(names),
+	entity.Query(members),
+	entity.Query(title),
+
+	entity.Query(frequent),
+	entity.Query(rate),
+	entity.Command(setFrequent),
+	entity.Command(forgetFrequent),
+}, Trial: entity.Trial{Values: map[string][]string{"cursor": {""}}}}
+
+const (
+	// The messages of a page. 50 excerpts fit into a frame, whatever they contain.
+	defaultFound = 20
+	maxFound     = 50
+
+	// How much one page may read, in all conversations together. Each of the three takes about 30 ms. The rows are enough for
+	// one word in eight million messages.
+	pageRows   = 32 << 10
+	pageMisses = 4000
+	pageFresh  = 8000
+	// Each conversation may read so much, whatever the others have read.
+	leastRows   = 16
+	leastMisses = 16
+	leastFresh  = 2 * maxFresh
+)
+
+func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessagesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return findPage(req.Sought, req.Cursor, req.Limit, func(p *page) (uint64, error) {
+		ids, next := searched(v, p.from.part)
+		for _, id := range ids {
+			// After an error the user is no longer a member, or the conversation is damaged. The others can be searched.
+			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
+				p.add(said)
+			}
+		}
+		return next, nil
+	})
+}
+
+// searched returns the dialogs after a conversation id. It returns as many as one request may search twice, which is all of them
+// for almost every user. If there are more, next is the id after which they begin.
+func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
+	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // The other half is for the authors of posts.
+	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
+		if left--; left < 0 {
+			return ids, after
+		}
+		if after = key.Conversation; isListed(d) {
+			ids = append(ids, after)
+		}
+	}
+	return ids, 0
+}
+
+// isListed reports whether a dialog is in the user's list or in their archive.
+func isListed(d *pb.Dialog) bool {
+	return !d.Left && d.Side != pb.Side_ASKED && !d.GetSettings().GetHidden()
+}
+
+// findPage returns a page of messages. fill adds the parts of conversations, and returns the id after which there are more of them, or 0.
+func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
+	loosely, err := parseSought(sought, true)
+	if err != nil {
+		return nil, err
+	}
+	from, err := parseCursor(text)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		p := &page{sought: sought, from: from, limit: int(min(cmp.Or(limit, defaultFound), maxFound))}
+		next, err := fill(p)
+		if err != nil {
+			return nil, err
+		}
+		resp := p.close(next)
+		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.forgives() {
+			return resp, nil
+		}
+		from = cursor{stage: forgiving}
+	}
+}
+
+// A page collects the latest messages of several conversations.
+type page struct {
+	sought *pb.Sought
+	from   cursor
+	limit  int
+
+	found        []*pb.FoundMessage // in order; one more than the limit, if there are more
+	stopped      *pb.FoundMessage   // the latest place at which a conversation has given up
+	rows, misses uint32             // that were read
+	unindexed    uint64
+}
+
+// latestFirst is the order of all messages.
+func latestFirst(a, b *pb.FoundMessage) int {
+	if a.ConversationId == b.ConversationId {
+		return cmp.Compare(b.Seq, a.Seq)
+	}
+	return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.ConversationId, a.ConversationId))
+}
+
+// partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
+// read nothing but their last event.
+func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
+	req := &pb.SearchPartRequest{ConversationId: id, Sought: p.sought.CloneVT(), Forgive: p.from.stage == forgiving, Limit: uint32(p.limit) + 1}
+	req.Most = &pb.SearchEffort{
+		Rows:   max(leastRows, (pageRows-min(p.rows, pageRows))/2),
+		Misses: max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, 8))),
+		Fresh:  max(leastFresh, pageFresh/uint32(among)),
+	}
+	switch before := cmp.Or(p.sought.Before, math.MaxInt64); {
+	case p.from.id == 0:
+	case id == p.from.id:
+		req.BeforeSeq = p.from.seq
+	case id > p.from.id:
+		req.Sought.Before = min(before, p.from.at)
+	default:
+		req.Sought.Before = min(before, p.from.at+1)
+	}
+	if len(p.found) > p.limit {
+		req.Sought.Since = max(req.Sought.Since, p.found[p.limit].At)
+	}
+	req.Sought.Since = max(req.Sought.Since, p.stopped.GetAt())
+	return req
+}
+
+func (p *page) add(part *pb.SearchPartResponse) {
+	p.rows, p.misses, p.unindexed = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.unindexed+part.Unindexed
+	p.found = append(p.found, part.Found...)
+	slices.SortStableFunc(p.found, latestFirst)
+	p.found = p.found[:min(len(p.found), p.limit+1)]
+	if part.Stopped != nil && (p.stopped == nil || latestFirst(part.Stopped, p.stopped) < 0) {
+		p.stopped = part.Stopped
+	}
+}
+
+// close ends the page where the first conversation has given up. next is the id after which more conversations begin, or 0.
+func (p *page) close(next uint64) *pb.SearchMessagesResponse {
+	end := p.stopped
+	if end != nil {
+		p.found = slices.DeleteFunc(p.found, func(m *pb.FoundMessage) bool { return latestFirst(m, end) > 0 })
+	}
+	if len(p.found) > p.limit {
+		p.found, end = p.found[:p.limit], p.found[p.limit-1]
+	}
+	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == forgiving && len(p.found) > 0, Unindexed: p.unindexed}
+	stage := p.from.stage
+	if len(p.found) > 0 {
+		stage = max(stage, finding)
+	}
+	if end != nil {
+		resp.Cursor = entity.JoinCursor(stage, p.from.part, uint64(end.At), end.ConversationId, end.Seq)
+	} else if next != 0 {
+		resp.Cursor = entity.JoinCursor(stage, next, 0, 0, 0)
+	}
+	return resp
+}
+
+// A cursor is the end of a page. If id is 0, the next page begins at the start of the part.
+type cursor struct {
+	stage   uint64
+	part    uint64 // the dialogs after this conversation id
+	at      int64
+	id, seq uint64
+}
+
+// The stages of a search.
+const (
+	nothingYet = iota
+	finding
+	forgiving // nothing was found, so it has begun again
+)
+
+func parseCursor(s string) (cursor, error) {
+	if s == "" {
+		return cursor{}, nil
+	}
+	n, ok := entity.SplitCursor(s, 5)
+	if !ok || n[0] > forgiving || n[2] >= math.MaxInt64 {
+		return cursor{}, errCursor()
+	}
+	return cursor{n[0], n[1], int64(n[2]), n[3], n[4]}, nil
+}
+
+func errCursor() error { return entity.Errorf(entity.Invalid, "the cursor is not from this list") }

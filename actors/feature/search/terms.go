@@ -1,0 +1,121 @@
+package search
+
+import (
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// A text is compared by its terms: its words without capitals and accents, and each emoji. Chinese, Japanese, Korean and Thai have no
+// spaces that could be trusted, so each of their characters is a term together with the next one: "東京都" has 東京, 京都 and 都.
+
+// maxTermBytes is where a term is cut. 64: longer words are hashes and keys, and their beginning finds them.
+const maxTermBytes = 64
+
+// A terms has the terms of a text. It can be used again for the next one, and then allocates nothing.
+type terms struct {
+	bytes []byte // of all terms
+	all   []term
+}
+
+type term struct {
+	begin, end int // in terms.bytes
+	span
+	unspaced bool
+}
+
+// A span is a range of bytes in a text.
+type span struct{ from, to int }
+
+func (ts *terms) at(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].end] }
+
+// split finds the terms of a text.
+func (ts *terms) split(text string) {
+	ts.bytes, ts.all = ts.bytes[:0], ts.all[:0]
+	last := between
+	for i := 0; i < len(text); {
+		r, size := rune(text[i]), 1
+		if r >= utf8.RuneSelf {
+			r, size = utf8.DecodeRuneInString(text[i:])
+		}
+		class, at := classOf(r), span{i, i + size}
+		switch i += size; {
+		case class == silent && last != between, class == letter && last == letter:
+			ts.extend(r, class, at)
+		case class == silent, class == between:
+			last = between
+		default:
+			if class == unspaced && last == unspaced {
+				ts.bytes = fold(ts.bytes, r, class)
+				ts.all[len(ts.all)-1].end = len(ts.bytes)
+			}
+			ts.all = append(ts.all, term{begin: len(ts.bytes), span: at, unspaced: class == unspaced})
+			ts.extend(r, class, at)
+			last = class
+		}
+	}
+}
+
+// extend adds a character to the last term.
+func (ts *terms) extend(r rune, class class, at span) {
+	t := &ts.all[len(ts.all)-1]
+	if class != silent && len(ts.bytes)-t.begin < maxTermBytes {
+		ts.bytes = fold(ts.bytes, r, class)
+	}
+	t.end, t.to = len(ts.bytes), at.to
+}
+
+// A class says what a character does in a text.
+type class int8
+
+const (
+	between  class = iota // it separates terms
+	letter                // also a digit
+	unspaced              // a letter of a script without spaces
+	emoji
+	silent // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
+)
+
+func classOf(r rune) class {
+	switch {
+	case r < utf8.RuneSelf:
+		if 'a' <= r|0x20 && r|0x20 <= 'z' || '0' <= r && r <= '9' {
+			return letter
+		}
+		return between
+	case isAccent(r), unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
+		return silent
+	case unicode.Is(unicode.So, r):
+		return emoji
+	case !unicode.In(r, unicode.L, unicode.N, unicode.M):
+		return between
+	case r == 'ー' || r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar):
+		return unspaced
+	}
+	return letter
+}
+
+// isAccent reports whether a character is an accent, or a vowel sign of Hebrew or Arabic. The marks of other scripts are parts of their words.
+func isAccent(r rune) bool { return 0x0300 <= r && r <= 0x065F && unicode.Is(unicode.Mn, r) }
+
+// fold appends a character as it is compared.
+func fold(b []byte, r rune, class class) []byte {
+	switch r = unicode.ToLower(r); {
+	case r < utf8.RuneSelf:
+		return append(b, byte(r))
+	case 'а' <= r && r <= 'я', class == emoji: // "й" is a letter of its own.
+		return utf8.AppendRune(b, r)
+	case class == unspaced:
+		return norm.NFKC.AppendString(b, string(r))
+	case r == 'ß':
+		return append(b, "ss"...)
+	}
+	before := len(b)
+	for _, part := range norm.NFKD.String(string(r)) {
+		if !isAccent(part) || len(b) == before {
+			b = utf8.AppendRune(b, unicode.ToLower(unicode.ToUpper(part))) // Greek has two small sigmas.
+		}
+	}
+	return b
+}

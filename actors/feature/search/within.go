@@ -1,0 +1,112 @@
+package search
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResponse, error) {
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	return findPage(req.Sought, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
+		said, err := part(v, p.partIn(v.Self().ID, 1))
+		if err == nil {
+			p.add(said)
+		}
+		return 0, err
+	})
+}
+
+// part finds the latest messages that the caller may read. The index only says where to look: what is returned is read in
+// the log, as History reads it.
+func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
+	resp, sought := &pb.SearchPartResponse{}, req.Sought
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	phrases, err := parseSought(sought, req.Forgive)
+	if err != nil {
+		return nil, err
+	}
+	w := &walk{v: v, phrases: phrases, kind: sought.Kind}
+	w.most.Rows, w.most.Misses, w.most.Fresh = req.Most.GetRows(), req.Most.GetMisses(), req.Most.GetFresh()
+	if sought.From != "" {
+		m, _ := conversation.Member(v, sought.From)
+		if w.author = m.GetNumber(); w.author == 0 {
+			w.author = nobody
+		}
+	}
+	reach := v.Reach(v.Caller())
+	w.yield = func(seq uint64) bool {
+		e, sent, err := conversation.MessageWithin(v, seq, reach)
+		if err != nil || sent.Content == nil {
+			return true // It costs the reader nothing, or they could count what they may not see.
+		}
+		if v.Happened(e).UnixMilli() < sought.Since {
+			return false
+		}
+		if found := show(v, e, sent.Content, phrases, sought); found != nil {
+			resp.Found = append(resp.Found, found)
+		} else {
+			w.effort.Misses++
+		}
+		return len(resp.Found) < int(req.Limit)
+	}
+	if v.Head().At >= sought.Since {
+		w.run(reach.Intervals, endOf(v, req))
+	}
+	if e := w.stopped; e != nil && v.Happened(e).UnixMilli() >= sought.Since {
+		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.Happened(e).UnixMilli()}
+	}
+	resp.Effort, resp.Unindexed = &w.effort, w.unindexed
+	return resp, nil
+}
+
+// nobody is the number of an author who was never a member. They are looked for like a member who has not written,
+// because the reply must not say who the members are.
+const nobody = 1<<32 - 1
+
+// endOf returns the seq below which a part begins.
+func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
+	end := v.Head().Seq + 1
+	if req.BeforeSeq != 0 {
+		end = min(end, req.BeforeSeq)
+	}
+	if before := req.Sought.Before; before != 0 && v.Head().At >= before {
+		end = min(end, v.FirstSince(before))
+	}
+	return end
+}
+
+// show returns a message as it is found, or nil if it is not wanted.
+func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *phrases, sought *pb.Sought) *pb.FoundMessage {
+	text := textOf(c)
+	spans, has := phrases.in(text)
+	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
+		return nil
+	}
+	found := &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Kind: sought.Kind}
+	if kinds := kindsOf(c); found.Kind == pb.Sought_KIND_UNSPECIFIED && len(kinds) > 0 {
+		found.Kind = kinds[0]
+	}
+	found.Excerpt, found.Words = excerpt(text, spans)
+	return found
+}
+
+// parseSought checks what somebody looks for, and returns its words.
+func parseSought(s *pb.Sought, forgive bool) (*phrases, error) {
+	p, err := parsePhrases(s.GetWords(), manner{forgive: forgive})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(p.all) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.Sought_KIND_UNSPECIFIED):
+		return nil, entity.Errorf(entity.Invalid, "search for a word, an author or a kind of message")
+	case s.From != "" && !entity.ValidUserID(s.From):
+		return nil, entity.Errorf(entity.Invalid, "from is not a user id")
+	case pb.Sought_Kind_name[int32(s.Kind)] == "":
+		return nil, entity.Errorf(entity.Invalid, "there are no messages of the kind %d", s.Kind)
+	}
+	return p, nil
+}
