@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime/pprof"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"google.golang.org/protobuf/proto"
 
@@ -35,6 +37,7 @@ const (
 type inProcess struct {
 	host   *host.Host
 	db     *storage.DB
+	index  *gatedIndex // nil unless the plan has searches
 	dir    string
 	tenant entity.Tenant
 	clock  *skipping
@@ -90,7 +93,7 @@ func startInProcess(p Plan) (*inProcess, error) {
 		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	store := storage.Config{Dir: s.dir, CacheBytes: p.CacheBytes, Logger: log}
+	store := storage.Config{Dir: filepath.Join(s.dir, "store"), CacheBytes: p.CacheBytes, Logger: log}
 	if p.InMemory {
 		store.FS = vfs.NewMem()
 	}
@@ -106,6 +109,11 @@ func startInProcess(p Plan) (*inProcess, error) {
 		s.board = &switchboard{wake: make(chan struct{}, 1)}
 		s.board.hub, err = session.NewHub(session.Config{Registry: registry, Log: log})
 		cfg.Listener = s.board.hub
+	}
+	if p.Searches > 0 {
+		s.index = &gatedIndex{}
+		s.index.Scratch, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
+		cfg.Index = s.index
 	}
 	if err == nil {
 		s.host, err = host.Start(cfg)
@@ -126,7 +134,11 @@ func startInProcess(p Plan) (*inProcess, error) {
 func (s *inProcess) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	return errors.Join(s.host.Stop(ctx), s.db.Close(), os.RemoveAll(s.dir))
+	err := s.host.Stop(ctx)
+	if s.index != nil {
+		err = errors.Join(err, s.index.Close())
+	}
+	return errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
 }
 
 // callAs makes a call for a user, and waits for its reply. The method may be internal.
@@ -164,6 +176,31 @@ func (s *inProcess) each(ctx context.Context, what string, goroutines, n int, do
 	close(work)
 	all.Wait()
 	return context.Cause(ctx)
+}
+
+// pages makes the same request so many times, as users with numbers below people, and checks each reply.
+func (s *inProcess) pages(ctx context.Context, count, people int, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
+	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
+	before, unknown := ownUsage()
+	err = s.each(ctx, "reading", 1, count, func(n int) error {
+		began, right := time.Now(), false
+		reply, err := s.callAs(userName(n*people/count), req)
+		if err != nil {
+			return err
+		}
+		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // It is in the range.
+		if r.Items, right = check(reply); !right {
+			return fmt.Errorf("a page lacks what was written: %v", reply)
+		}
+		return nil
+	})
+	after, lost := ownUsage()
+	if err = errors.Join(err, unknown, lost); err != nil {
+		return r, err
+	}
+	p50, p99 := quantiles(times)
+	r.CPU, r.P50Ms, r.P99Ms = micros(after.CPU-before.CPU)/float64(count), *p50, *p99
+	return r, nil
 }
 
 // skip lets time pass, and waits for the timers that are then due.

@@ -42,6 +42,7 @@ type Report struct {
 
 	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above
 	Nearby *NearbyReport `json:"nearby,omitempty"` // only of a load of people nearby, which has of the above only the memory
+	Search *SearchReport `json:"search,omitempty"` // the same for a load of search
 	Tribe  *TribeReport  `json:"tribe,omitempty"`  // the same for a load of a tribe
 
 	Parameters Parameters `json:"parameters"`
@@ -72,6 +73,9 @@ type Parameters struct {
 	Stadium     int     `json:"stadium,omitempty"`
 	Finds       int     `json:"finds,omitempty"`
 	Moves       int     `json:"moves,omitempty"`
+	Messages    int     `json:"messages,omitempty"`
+	Chats       int     `json:"chats,omitempty"`
+	Searches    int     `json:"searches,omitempty"`
 	InMemory    bool    `json:"in_memory,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
 	WarmupS     float64 `json:"warmup_s"`
@@ -90,6 +94,7 @@ type Versions struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
+		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches,
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
@@ -243,6 +248,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	}
 	if r.Nearby != nil {
 		r.Nearby.rows(row)
+	}
+	if r.Search != nil {
+		r.Search.rows(row)
 	}
 	if r.Tribe != nil {
 		r.Tribe.rows(row)

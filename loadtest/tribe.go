@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
@@ -202,42 +201,18 @@ func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
 
 // read measures first pages, as members who have not asked before.
 func (t *tribe) read(ctx context.Context, r *TribeReport) (err error) {
-	r.PostsPage, err = t.pages(ctx, &pb.ListPostsRequest{ConversationId: t.id}, func(reply proto.Message) (int, bool) {
+	r.PostsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListPostsRequest{ConversationId: t.id}, func(reply proto.Message) (int, bool) {
 		posts := reply.(*pb.ListPostsResponse).Posts
 		return len(posts), len(posts) > 0
 	})
 	if err != nil {
 		return err
 	}
-	r.CommentsPage, err = t.pages(ctx, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post, Order: pb.ListCommentsRequest_LATEST}, func(reply proto.Message) (int, bool) {
+	r.CommentsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post, Order: pb.ListCommentsRequest_LATEST}, func(reply proto.Message) (int, bool) {
 		page := reply.(*pb.ListCommentsResponse)
 		return len(page.Comments), int(page.Total) == r.Comments
 	})
 	return err
-}
-
-func (t *tribe) pages(ctx context.Context, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
-	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
-	before, unknown := ownUsage()
-	err = t.each(ctx, "reading", 1, pagesRead, func(n int) error {
-		began, right := time.Now(), false
-		reply, err := t.call(n*t.plan.Members/pagesRead, req)
-		if err != nil {
-			return err
-		}
-		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // It is in the range.
-		if r.Items, right = check(reply); !right {
-			return fmt.Errorf("a page lacks what was written: %v", reply)
-		}
-		return nil
-	})
-	after, lost := ownUsage()
-	if err = errors.Join(err, unknown, lost); err != nil {
-		return r, err
-	}
-	p50, p99 := quantiles(times)
-	r.CPU, r.P50Ms, r.P99Ms = micros(after.CPU-before.CPU)/pagesRead, *p50, *p99
-	return r, nil
 }
 
 // exclude measures how soon somebody's sessions lose the thread, and checks that they can no longer use it.

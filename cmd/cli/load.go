@@ -26,6 +26,7 @@ type LoadCmd struct {
 	Files  LoadFilesCmd  `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Nearby LoadNearbyCmd `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
 	Tribe  LoadTribeCmd  `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
+	Search LoadSearchCmd `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
 	Echo   LoadEchoCmd   `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
@@ -275,6 +276,34 @@ func (c *LoadTribeCmd) Run() error {
 	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, loadtest.Tribe)
 }
 
+// LoadSearchCmd measures search and its index.
+type LoadSearchCmd struct {
+	Logs     []string `arg:"" type:"existingfile" help:"Logs of IRC, as for kith feed. They are repeated until there are enough messages."`
+	Messages int      `default:"1000000" help:"Number of messages."`
+	Chats    int      `default:"150" help:"Number of groups that have them. The person who searches is in all."`
+	Searches int      `default:"20" help:"How often each kind of search is made."`
+	inProcessFlags
+}
+
+// Help is what `kith load search --help` says below its first line.
+func (LoadSearchCmd) Help() string {
+	return `Examples:
+
+  kith load search ubuntu-irc/*.txt
+  kith load search 2008-04-20.txt --messages 50000 --chats 10 --in-memory
+
+The server runs in this process, on a temporary store. The first message is three years older than the others. A search that
+misses a message, finds one twice, or finds one that was revoked sets the exit code to 1.`
+}
+
+// Run measures.
+func (c *LoadSearchCmd) Run() error {
+	if c.Messages < 1000 || c.Chats < 1 || c.Chats > 1000 || c.Searches < 1 {
+		return usage("--messages must be at least 1000, --chats from 1 to 1000, and --searches at least 1")
+	}
+	return c.run(loadtest.Plan{Kind: "search", Logs: c.Logs, Messages: c.Messages, Chats: c.Chats, Searches: c.Searches}, loadtest.Search)
+}
+
 // inProcessFlags are the flags of the loads whose server runs in the same process.
 type inProcessFlags struct {
 	Warmup     time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
@@ -282,7 +311,7 @@ type inProcessFlags struct {
 	InMemory   bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
 	Cache      string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
 	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, or the busy thread."`
+	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, the busy thread, or the index and the searches."`
 	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
 }
 

@@ -1,0 +1,296 @@
+package loadtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/pb"
+	"kith/loadtest/irc"
+	"kith/storage"
+)
+
+const (
+	// writers is the number of members in each group. Member 0 searches.
+	writers = 40
+	// The messages of a log stay together in runs of this length, so that a chat has topics.
+	runOfLines = 500
+	// Each group gets so many messages at a time while indexing is measured, and so many times. With fewer, nothing is indexed yet.
+	trickle, trickles = 32, 8
+	// oldWord is in the first message and in no other, and goneWord in the second, which is revoked.
+	oldWord, goneWord = "zanzibarian", "quetzalcoatl"
+	threeYears        = 3 * 365 * 24 * time.Hour
+)
+
+// A gatedIndex is an index whose writing can be held up, so that its cost can be measured apart from that of messages.
+type gatedIndex struct {
+	*storage.Scratch
+	gate sync.Mutex
+}
+
+// Damaged waits for the gate. The host asks it before each piece of work.
+func (g *gatedIndex) Damaged() bool {
+	g.gate.Lock()
+	defer g.gate.Unlock()
+	return g.Scratch.Damaged()
+}
+
+// A search is a load of search in progress.
+type search struct {
+	*inProcess
+	texts []string
+	chats []uint64
+	sent  int    // messages so far, without the first two
+	gone  uint64 // seq of the second message
+}
+
+// Search measures the index of messages and searches in it. Its server runs in this process.
+func Search(ctx context.Context, p Plan, version string) (*Report, error) {
+	texts, err := ReadTexts(p.Logs)
+	if err != nil {
+		return nil, err
+	}
+	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) (err error) {
+		r, s := &SearchReport{}, &search{inProcess: server, texts: texts}
+		report.Search = r
+		if err := errors.Join(s.found(ctx), s.skip(ctx, threeYears), s.rush(ctx, r)); err != nil {
+			return err
+		}
+		stop, err := profileSelf(p.Profile)
+		if err != nil {
+			return err
+		}
+		for _, part := range []func(context.Context, *SearchReport) error{s.trickle, s.rebuild, s.seek, s.count} {
+			if err = part(ctx, r); err != nil {
+				break
+			}
+		}
+		return errors.Join(err, stop())
+	})
+}
+
+// ReadTexts returns what is said in logs of IRC.
+func ReadTexts(logs []string) (texts []string, err error) {
+	for _, name := range logs {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		_, err = irc.Read(f, func(l irc.Line) error {
+			if l.What == irc.Said {
+				texts = append(texts, l.Words())
+			}
+			return nil
+		})
+		if err = errors.Join(err, f.Close()); err != nil {
+			return nil, fmt.Errorf("read %s: %w", name, err)
+		}
+	}
+	if len(texts) < runOfLines {
+		return nil, fmt.Errorf("the logs have %d messages, and at least %d are needed", len(texts), runOfLines)
+	}
+	return texts, nil
+}
+
+func (s *search) found(ctx context.Context) error {
+	s.chats = make([]uint64, s.plan.Chats)
+	err := s.each(ctx, "founding", callers, len(s.chats), func(n int) error {
+		created, err := s.callAs(userName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
+		for member := 1; member < writers && err == nil; member++ {
+			s.chats[n] = created.(*pb.CreateGroupResponse).ConversationId
+			_, err = s.callAs(userName(member), &pb.JoinRequest{ConversationId: s.chats[n]})
+		}
+		return err
+	})
+	if err == nil {
+		_, err = s.say(0, 0, "The "+oldWord+" ferry leaves at noon.")
+	}
+	if err == nil {
+		s.gone, err = s.say(0, 0, "The password is "+goneWord+".")
+	}
+	return err
+}
+
+func (s *search) say(member, chat int, text string) (seq uint64, err error) {
+	sent, err := s.callAs(userName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+	if err != nil {
+		return 0, err
+	}
+	return sent.(*pb.SendResponse).Seq, nil
+}
+
+// textOf returns the text of message n. The chats take turns, and each goes through runs of the logs.
+func (s *search) textOf(n int) string {
+	chat, inChat := n%len(s.chats), n/len(s.chats)
+	run := inChat/runOfLines*len(s.chats) + chat
+	return s.texts[(run*runOfLines+inChat%runOfLines)%len(s.texts)]
+}
+
+// write sends the next messages. each is called now and then.
+func (s *search) write(ctx context.Context, count int, each func()) error {
+	first := s.sent
+	s.sent += count
+	return s.each(ctx, "writing", callers, count, func(i int) error {
+		n := first + i
+		if n%1024 == 0 {
+			each()
+		}
+		_, err := s.say(n/len(s.chats)%writers, n%len(s.chats), s.textOf(n))
+		return err
+	})
+}
+
+// indexed waits until the index has everything.
+func (s *search) indexed(ctx context.Context) error {
+	for shown := s.plan.Progress.stage("indexing", 100); ; {
+		status, _ := s.host.IndexStatus()
+		shown(int(100 * status.Built))
+		if err := sleep(ctx, settlePoll); err != nil || status.Built == 1 && status.Behind == 0 {
+			return err
+		}
+	}
+}
+
+func (s *search) rush(ctx context.Context, r *SearchReport) error {
+	var behind atomic.Int64
+	if err := s.indexed(ctx); err != nil { // Otherwise it is three years behind.
+		return err
+	}
+	used, err := s.cpuOf(ctx, func() error {
+		return errors.Join(s.write(ctx, s.plan.Messages, func() {
+			status, _ := s.host.IndexStatus()
+			behind.Store(max(behind.Load(), status.Behind.Milliseconds()))
+		}), s.indexed(ctx))
+	})
+	r.CPUPerMessage, r.MostBehindMs = micros(used)/float64(s.plan.Messages), behind.Load()
+	return err
+}
+
+// trickle measures indexing where the last block of each chat is computed as often as can be. At the end, each chat has as many
+// messages outside of the index as it can have.
+func (s *search) trickle(ctx context.Context, r *SearchReport) error {
+	for range trickles {
+		s.index.gate.Lock()
+		err := s.write(ctx, trickle*len(s.chats), func() {})
+		before, unknown := ownUsage()
+		s.index.gate.Unlock()
+		err = errors.Join(err, unknown, s.indexed(ctx))
+		after, unknown := ownUsage()
+		if err = errors.Join(err, unknown); err != nil {
+			return err
+		}
+		r.CPUPerIndexed += micros(after.CPU-before.CPU) / float64(trickles*trickle*len(s.chats))
+	}
+	return s.rest(ctx)
+}
+
+func (s *search) rebuild(ctx context.Context, r *SearchReport) error {
+	used, err := s.cpuOf(ctx, func() error {
+		began := time.Now()
+		defer func() { r.RebuildS = time.Since(began).Seconds() }()
+		return errors.Join(s.host.RebuildIndex(), s.indexed(ctx))
+	})
+	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Then it has no logs that wait to be deleted.
+		return err
+	}
+	r.CPUPerRebuilt, r.BytesPer = micros(used)/float64(s.sent), float64(s.index.Bytes())/float64(s.sent)
+	if err := s.write(ctx, (trickle-1)*len(s.chats), func() {}); err != nil { // As many as can be are not in the index.
+		return err
+	}
+	_, err = s.callAs(userName(0), &pb.RevokeRequest{ConversationId: s.chats[0], Seq: s.gone})
+	return err
+}
+
+// wordsIn cuts a text into words without the code of the server.
+func wordsIn(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+// ranked returns the plain words of the messages with six letters or more, the most frequent first, and how many messages have each.
+func (s *search) ranked() (words []string, counts map[string]int) {
+	counts = map[string]int{}
+	for n := range s.sent {
+		for _, w := range slices.Compact(slices.Sorted(slices.Values(wordsIn(s.textOf(n))))) {
+			if len(w) >= 6 && !strings.ContainsFunc(w, func(r rune) bool { return r < 'a' || r > 'z' }) {
+				counts[w]++
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) }), counts
+}
+
+// seek measures the first pages of searches.
+func (s *search) seek(ctx context.Context, r *SearchReport) error {
+	words, _ := s.ranked()
+	const anyNumber = -1
+	for _, one := range []struct {
+		name   string
+		sought *pb.Sought
+		want   int
+	}{
+		{"a revoked word", &pb.Sought{Words: goneWord}, 0}, // First, while the index still has it.
+		{"three years ago", &pb.Sought{Words: oldWord}, 1},
+		{"the same with a typo", &pb.Sought{Words: oldWord[:4] + oldWord[5:]}, 1},
+		{"a frequent word", &pb.Sought{Words: words[0]}, anyNumber},
+		{"a rare word", &pb.Sought{Words: words[len(words)/4]}, anyNumber},
+		{"the start of a word", &pb.Sought{Words: words[1][:3]}, anyNumber},
+		{"one letter", &pb.Sought{Words: "a"}, anyNumber},
+		{"four words", &pb.Sought{Words: strings.Join(words[:4], " ")}, anyNumber},
+		{"a phrase", &pb.Sought{Words: `"` + words[1] + " " + words[0] + `"`}, anyNumber},
+		{"a word from somebody", &pb.Sought{Words: words[len(words)/50], From: userName(7)}, anyNumber},
+		{"a word before a time", &pb.Sought{Words: words[0], Before: s.host.Now().Add(-threeYears / 2).UnixMilli()}, 0},
+		{"links", &pb.Sought{Kind: pb.Sought_LINK}, anyNumber},
+	} {
+		page, err := s.pages(ctx, s.plan.Searches, 1, &pb.SearchMessagesRequest{Sought: one.sought}, func(reply proto.Message) (int, bool) {
+			found := reply.(*pb.SearchMessagesResponse)
+			return len(found.Found), found.Unindexed == 0 && (one.want == anyNumber || len(found.Found) == one.want)
+		})
+		if r.Searches = append(r.Searches, OneSearchReport{one.name, page}); err != nil {
+			return fmt.Errorf("%s: %w", one.name, err)
+		}
+	}
+	page, err := s.pages(ctx, s.plan.Searches, 1, &pb.FrequentRequest{}, func(reply proto.Message) (int, bool) {
+		groups := len(reply.(*pb.FrequentResponse).Groups)
+		return groups, groups > 0
+	})
+	r.Searches = append(r.Searches, OneSearchReport{"frequent chats", page})
+	return err
+}
+
+// count reads all pages of a word, and compares them with what was sent.
+func (s *search) count(_ context.Context, r *SearchReport) error {
+	words, counts := s.ranked()
+	word := words[len(words)/100]
+	req := &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: `"` + word + `"`}, Limit: 50}
+	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()
+	for more := true; more; more = req.Cursor != "" {
+		reply, err := s.callAs(userName(0), req)
+		if err != nil {
+			return err
+		}
+		page := reply.(*pb.SearchMessagesResponse)
+		for _, m := range page.Found {
+			place := [2]uint64{m.ConversationId, m.Seq}
+			if seen[place] || m.At > last {
+				return fmt.Errorf("message %d of %d is found twice, or out of order", m.Seq, m.ConversationId)
+			}
+			seen[place], last = true, m.At
+		}
+		req.Cursor = page.Cursor
+	}
+	if r.Counted = len(seen); r.Counted != counts[word] {
+		return fmt.Errorf("%d messages have the word %q, but %d are found", counts[word], word, r.Counted)
+	}
+	return nil
+}
