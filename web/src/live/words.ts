@@ -2,21 +2,13 @@
 
 import { say as nearby } from '../nearby/words.ts';
 import { serverNow } from '../store/time.ts';
-import { also, language, lasting, type Language } from '../text/index.ts';
+import { language, lasting } from '../text/index.ts';
+import { wordsFrom } from '../text/load.ts';
 import type { Failure } from './sending.ts';
 import { minute } from './shares.ts';
 import type { Words } from './text/en.ts';
 
-const load: Record<Language, () => Promise<Words>> = {
-  en: async () => (await import('./text/en.ts')).en,
-  ru: async () => (await import('./text/ru.ts')).ru,
-  zh: async () => (await import('./text/zh.ts')).zh,
-};
-
-/** say is read when something is drawn, like `t`. */
-export let say: Words;
-
-await also(async (next) => { say = await load[next](); });
+export const say = await wordsFrom<Words>((next) => import(`./text/${next}.ts`));
 
 export const why = (failure: Failure) => (failure === 'rough' ? say.rough : nearby.troubles[failure]);
 

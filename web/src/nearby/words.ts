@@ -1,15 +1,6 @@
 // The words of the screen Nearby. They are loaded with it, in the language of the page.
 
-import { also, type Language } from '../text/index.ts';
+import { wordsFrom } from '../text/load.ts';
 import type { Words } from './text/en.ts';
 
-const load: Record<Language, () => Promise<Words>> = {
-  en: async () => (await import('./text/en.ts')).en,
-  ru: async () => (await import('./text/ru.ts')).ru,
-  zh: async () => (await import('./text/zh.ts')).zh,
-};
-
-/** say is read when something is drawn, like `t`. */
-export let say: Words;
-
-await also(async (next) => { say = await load[next](); });
+export const say = await wordsFrom<Words>((next) => import(`./text/${next}.ts`));

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./crowd-V9e-9dEN.js";

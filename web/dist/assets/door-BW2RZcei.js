@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./door-h0v7oO63.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-D7Wu_LUN.js";import{t}from"./group-Dmn1buqI.js";import{qt as n}from"./first-DH1y14T-.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-CE-2xFI6.js";

@@ -1,1 +1,0 @@
-import{Ln as e,Nn as t,Ut as n}from"./first-DH1y14T-.js";import{t as r}from"./all-DmoMtnZX.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

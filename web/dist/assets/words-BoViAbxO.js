@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-BNtASpmu.js","assets/first-DH1y14T-.js","assets/first-BYqI2SOA.css"])))=>i.map(i=>d[i]);
-import{Tr as e,lr as t}from"./first-DH1y14T-.js";var n={en:async()=>(await e(async()=>{let{en:e}=await import(`./en-BxEFLY7r.js`);return{en:e}},[])).en,ru:async()=>(await e(async()=>{let{ru:e}=await import(`./ru-BNtASpmu.js`);return{ru:e}},__vite__mapDeps([0,1,2]))).ru,zh:async()=>(await e(async()=>{let{zh:e}=await import(`./zh-BehmqxZi.js`);return{zh:e}},[])).zh},r;await t(async e=>{r=await n[e]()});export{r as t};

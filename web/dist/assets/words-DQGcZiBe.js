@@ -1,0 +1,1 @@
+export{t as say}from"./words-D5-d9t-W.js";
