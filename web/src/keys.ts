@@ -2,11 +2,12 @@
 
 import { openShortcuts } from './profiles/open.tsx';
 import { go, route, toChat, toTribe } from './route.ts';
+import { asking, toSearch } from './search/own.ts';
 import { chats } from './store/state.ts';
 
 export function keys(event: KeyboardEvent) {
   if (event.defaultPrevented || event.isComposing || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
-  const act = (event.metaKey || event.ctrlKey) && event.key === 'k' ? search
+  const act = (event.metaKey || event.ctrlKey) && event.key === 'k' ? toSearch
     : event.altKey && event.key === 'ArrowDown' ? () => step(1)
       : event.altKey && event.key === 'ArrowUp' ? () => step(-1)
         : event.key === 'Escape' ? back
@@ -18,14 +19,6 @@ export function keys(event: KeyboardEvent) {
 }
 
 const writes = (field: HTMLElement) => field.matches('input, textarea, [contenteditable]');
-
-/** search leads to the list first, if that is not on the screen. */
-function search() {
-  const field = () => document.getElementById('search');
-  if (field()?.checkVisibility()) return field()!.focus();
-  addEventListener('hashchange', () => requestAnimationFrame(() => field()?.focus()), { once: true });
-  go('#/');
-}
 
 /** step goes to the next chat of the list, or to the one before. */
 function step(by: 1 | -1) {
@@ -42,6 +35,6 @@ function back() {
   if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return go(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
-  addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true });
+  if (!asking.value) addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
   go('#/');
 }

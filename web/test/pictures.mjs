@@ -80,7 +80,11 @@ async function town(world, ann) {
   await ann.says(direct, '👍');
   await ann.call('Reactions.React', { conversation_id: direct, request_id: 'r', seq, emoji: ['❤️'] });
   const greetings = [[tomas, 'See you tomorrow at the harbour, then'], [elena, 'Увидимся завтра у причала?'], [wang, '明天见！'], [max, 'Thank you!']];
-  for (const [person, text] of greetings) await person.says(await world.direct(ann, person), text);
+  for (const [person, text] of greetings) {
+    const talk = await world.direct(ann, person);
+    await ann.says(talk, 'The boat is ready');
+    await person.says(talk, text);
+  }
   const group = await world.group('Sunday paddle', ann, ...all);
   const first = await tomas.says(group, 'We meet at 07:30 at the harbour');
   await ann.call('Pins.Pin', { conversation_id: group, request_id: 'p', seq: first });
@@ -143,6 +147,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
   const choose = async (page, files, click) => { await (await Promise.all([page.waitForEvent('filechooser'), click()]))[0].setFiles(files); await page.locator('dialog img').first().waitFor(); };
   const offer = (files) => async (page) => { await page.locator('.composer .icon:has(.i-attach)').click(); await choose(page, files, () => item(page, 'photo')); };
+  const find = (words, shown) => async (page) => { await page.locator('#search').fill(words); await page.locator(shown).first().waitFor(); };
   const hidden = async (page) => { await ann.call('Consents.Withdraw', { purpose: 'nearby' }); await page.locator('.sharing.off').waitFor(); };
   const consent = async (page) => { await hidden(page); await page.locator('.sharing .main').click(); await page.locator('dialog').waitFor(); };
   const shown = async (page) => { await consent(page); await page.locator('dialog .main').click(); await page.locator('.near:has(.ruler) li .one').first().waitFor(); };
@@ -252,7 +257,12 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     rule: ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(1).click()],
     'friend-rules': ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(5).click()],
     blocked: ['#/settings/privacy', (page) => page.locator('.sheet .wide').last().click()],
-    nothing: ['#/', (page) => page.locator('#search').fill('zzz')],
+    nothing: ['#/', find('zzz', '.unfound')],
+    'search-empty': ['#/', find('', '.often')],
+    search: ['#/', find('harbour', '.hit')],
+    'search-typo': ['#/', async (page) => { await find('jackit', '.remark')(page); if (page.viewportSize().width > 760) await page.locator('.hit').first().click(); }],
+    'search-files': ['#/', async (page) => { await find('', '.filters')(page); await page.locator('.filters select').nth(2).selectOption('FILE'); await page.locator('.hit').first().waitFor(); }],
+    'search-within': [`#/c/${group}`, async (page) => { await page.locator('.talk .i-search').click(); await find('the', '.hit')(page); }],
     ...Object.fromEntries(['', 'profile', 'privacy', 'security', 'devices', 'appearance', 'language', 'storage', 'keys', 'terms'].map((p) => [`settings-${p || 'list'}`, [`#/settings${p && `/${p}`}`]])),
   };
 };
@@ -273,7 +283,7 @@ async function show(view, user, screens) {
     await page.waitForLoadState('networkidle');
     await act?.(page);
     await page.waitForLoadState('networkidle');
-    if (/^(files|tribes)/.test(name)) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
+    if (/^(files|tribes|search)/.test(name)) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
     await page.screenshot({ path: `${folder}/${name}-${view}.png` });
   }
   await context.close();

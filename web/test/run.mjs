@@ -10,6 +10,7 @@ import './drafts.test.mjs';
 import './groups.test.mjs';
 import './roles.test.mjs';
 import './history.test.mjs';
+import './search.test.mjs';
 import './rooms.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';

@@ -154,6 +154,7 @@ class Person {
   get chats() { return this.page.getByRole('region', { name: 'Chats' }); }
   get log() { return this.page.getByRole('log', { name: 'Messages' }); }
   get field() { return this.page.getByRole('textbox', { name: 'Message' }); }
+  get search() { return this.page.getByRole('searchbox', { name: 'Search chats' }); }
   row(chat) { return this.chats.getByRole('link', { name: chat }); }
 
   async opens(chat) {

@@ -1,6 +1,7 @@
 // The list of chats: the pinned ones, then by their last message.
 
 import { useComputed, useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { hasPosts, isMuted, type Dialog, type Place } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
@@ -15,6 +16,7 @@ import { Requests } from '../look/requests.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
 import { go, route, toChat } from '../route.ts';
+import { asking, endSearch, filtered, filters, searching, typed } from '../search/own.ts';
 import { brief, number, t } from '../text/index.ts';
 import { hasAll, wordsOf } from '../text/search.ts';
 import { chatMenu } from './menu.ts';
@@ -39,14 +41,11 @@ type Kind = keyof typeof kinds;
 
 export function Chats() {
   const kind = useSignal<Kind>('all');
-  const sought = useSignal('');
   const chosen = useSignal<Extract<Place, 'chats' | 'archive' | 'requests'>>('chats');
   const sizes = { chats: chats.value.length, archive: archived.value.length, requests: requests.value.length + invitations.value.length };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
-  const words = wordsOf(sought.value);
-  const from = words.length ? [...chats.value, ...archived.value] : { chats: chats.value, archive: archived.value, requests: requests.value }[place];
-  const shown = from.filter(kinds[kind.value]).filter((d) => hasAll(titleOf(d), words));
-  const toArchive = place === 'chats' && !words.length && kind.value === 'all' && sizes.archive > 0;
+  const shown = asking.value ? named() : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
+  const toArchive = place === 'chats' && !asking.value && kind.value === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>
       <header class="bar">
@@ -55,42 +54,64 @@ export function Chats() {
         {place === 'chats' && <Requests n={sizes.requests} show={() => { chosen.value = 'requests'; }} />}
         <button class="icon" aria-label={t.newChat} onClick={() => void begin()}><Icon name="write" /></button>
       </header>
-      <div class="find">
-        <label class="field"><Icon name="search" small />
-          <input type="search" id="search" placeholder={t.search} aria-label={t.searchChats} value={sought.value} onInput={(e) => { sought.value = e.currentTarget.value; }}
-            onKeyDown={(e) => {
-              toList(e);
-              const first = words.length && e.key === 'Enter' && !e.isComposing && shown[0];
-              if (first) go(toChat(first.conversation_id!));
-              if (first || (e.key === 'Escape' && sought.value)) { e.preventDefault(); sought.value = ''; }
-            }} />
-          <kbd class="tiny">{/Mac|iPhone/.test(navigator.userAgent) ? '⌘K' : 'Ctrl K'}</kbd></label>
-      </div>
-      {place !== 'requests' && <div class="tabs" role="group" aria-label={t.whichChats}>
+      <Field first={shown[0]} />
+      {searching.value && <Lazy load={() => import('../search/filters.tsx')} what="SearchFilters" quiet />}
+      {place !== 'requests' && !asking.value && <div class="tabs" role="group" aria-label={t.whichChats}>
         {(Object.keys(kinds) as Kind[]).map((k) => (
           <button key={k} aria-pressed={kind.value === k} onClick={() => { kind.value = k; }}>{t.kinds[k]}</button>
         ))}
       </div>}
-      {shown.length || toArchive || place === 'requests' ? (
-        <ul class="dialogs scroll" {...oneStop}>
-          {place === 'requests' && <Lazy load={() => import('../groups/invited.tsx')} what="Invitations" />}
+      {shown.length || toArchive || place === 'requests' || asking.value ? (
+        <ul class="dialogs scroll" key={asking.value} {...oneStop}>
+          {place === 'requests' && !asking.value && <Lazy load={() => import('../groups/invited.tsx')} what="Invitations" />}
           {shown.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}
+          {asking.value && <Lazy load={() => import('../search/found.tsx')} what="Found" props={{ above: shown }} quiet />}
           {toArchive && <li><button class="archived" data-item tabIndex={-1} onClick={() => { chosen.value = 'archive'; }}><Icon name="box" />{t.archive}<span class="faint small">{number(sizes.archive)}</span></button></li>}
         </ul>
-      ) : <Nothing filtered={sizes.chats + sizes.archive > 0} />}
+      ) : <Nothing some={sizes.chats + sizes.archive > 0} />}
     </section>
+  );
+}
+
+/** named are the chats whose names have the words that are sought. This needs no server. */
+function named(): Dialog[] {
+  const words = wordsOf(typed.value);
+  return filtered.value ? [] : [...chats.value, ...archived.value].filter((d) => hasAll(titleOf(d), words));
+}
+
+/** Field is where one searches. Enter opens the first chat with that name, or else leads to the results. */
+function Field({ first }: { first?: Dialog }) {
+  useEffect(() => { if (!asking.value && document.activeElement?.id !== 'search') endSearch(); }, [route.value]);
+  const keys = (e: KeyboardEvent) => {
+    if (e.isComposing) return;
+    const enter = e.key === 'Enter' && asking.value;
+    const opens = enter && first;
+    toList(e, enter && !opens);
+    if (opens) go(toChat(first.conversation_id!));
+    if (opens || (e.key === 'Escape' && asking.value)) e.preventDefault();
+    if (opens || e.key === 'Escape') endSearch();
+  };
+  const start = () => { searching.value = true; };
+  return (
+    <div class="find" role="search">
+      <label class="field"><Icon name="search" small />
+        <input type="search" id="search" autocomplete="off" maxLength={256} placeholder={filters.value.within ? t.searchHere : t.search} aria-label={t.searchChats} value={typed.value}
+          onFocus={start} onClick={start} onInput={(e) => { start(); typed.value = e.currentTarget.value; }} onKeyDown={keys} />
+        {!searching.value && <kbd class="tiny">{/Mac|iPhone/.test(navigator.userAgent) ? '⌘K' : 'Ctrl K'}</kbd>}</label>
+      {searching.value && <button class="icon" aria-label={t.endSearch} onClick={endSearch}><Icon name="x" /></button>}
+    </div>
   );
 }
 
 /** begin asks with whom the person wants to talk. */
 const begin = async () => openSheet((await import('../groups/new.tsx')).NewChat);
 
-function Nothing({ filtered }: { filtered: boolean }) {
+function Nothing({ some }: { some: boolean }) {
   return (
     <div class="nothing grow">
       <Icon name="chats" />
-      <h2>{filtered ? t.nothingFound : t.noChats}</h2>
-      {!filtered && <><p class="small soft">{t.noChatsYet}</p><button class="button main" onClick={() => void begin()}>{t.newChatTitle}</button></>}
+      <h2>{some ? t.nothingFound : t.noChats}</h2>
+      {!some && <><p class="small soft">{t.noChatsYet}</p><button class="button main" onClick={() => void begin()}>{t.newChatTitle}</button></>}
     </div>
   );
 }

@@ -1,7 +1,8 @@
 // The members of a group, or the subscribers of a channel, as far as the person may see them.
 
+import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call, open } from '../api/link.ts';
 import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
 import { oneStop } from '../look/arrows.ts';
 import { PersonFace } from '../look/face.tsx';
@@ -14,9 +15,10 @@ import { openPerson } from '../profiles/open.tsx';
 import { follow, whetherThere } from '../profiles/presence.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
-import { me, nameOf, person } from '../store/state.ts';
+import { me, meet, nameOf, person } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
 import { t } from '../text/all.ts';
+import { pause } from '../text/search.ts';
 import { inviteTo } from './invite.tsx';
 import { after, joined, ranked } from './members.ts';
 import { usePages } from './paged.ts';
@@ -28,10 +30,42 @@ const page = 50;
 /** In a group of more, nobody is told who is there. */
 const acquainted = 500;
 
-export function Members({ dialog: d, group }: { dialog: Dialog; group: GetGroupResponse | undefined }) {
+/** From so many members on, the list can be searched. */
+const many = 10;
+
+interface Props { dialog: Dialog; group: GetGroupResponse | undefined }
+
+export function Members({ dialog: d, group }: Props) {
+  const [typed, words] = [useSignal(''), useSignal('')];
+  useEffect(() => {
+    const timer = setTimeout(() => { words.value = typed.value.trim(); }, pause);
+    return () => clearTimeout(timer);
+  }, [typed.value]);
+  const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
+  return (
+    <>
+      {searchable && <label class="field above"><Icon name="search" small />
+        <input type="search" maxLength={64} placeholder={t.findMember} aria-label={t.findMember} value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>}
+      <Listed key={words.value} dialog={d} group={group} words={words.value} />
+    </>
+  );
+}
+
+/** named returns a page of the members whose names have some words. */
+async function named(conversation_id: number, words: string, from: string) {
+  const { people = [], cursor } = await call('Search.Members', { conversation_id, words, cursor: from });
+  const user_ids = people.map((p) => p.user_id!);
+  const parts = Array.from({ length: Math.ceil(user_ids.length / page) }, (_, i) => user_ids.slice(i * page, (i + 1) * page));
+  const replies = await Promise.all(parts.map((some) => call('Groups.GetMembers', { conversation_id, user_ids: some })));
+  meet(people);
+  return { items: replies.flatMap((r) => r.members ?? []), cursor };
+}
+
+function Listed({ dialog: d, group, words }: Props & { words: string }) {
   const conversation_id = d.conversation_id!;
   const channel = d.info?.type === 'CHANNEL';
   const { items, end, whole } = usePages<GroupMember>(async (cursor) => {
+    if (words) return named(conversation_id, words, cursor);
     const [staff, { members = [], cursor: next }] = await Promise.all([
       cursor ? [] : call('Groups.Members', { conversation_id, admins: true }).then((r) => r.members ?? []),
       call('Groups.Members', { conversation_id, cursor, limit: page }),
@@ -39,7 +73,10 @@ export function Members({ dialog: d, group }: { dialog: Dialog; group: GetGroupR
     if (!channel && (d.info?.members ?? 0) <= acquainted) follow(conversation_id, members.map((m) => m.user_id!).filter((id) => id !== me.value));
     return { items: joined(staff, members), cursor: next };
   }, joined);
-  const happens = (event: Event) => { if (items.value) items.value = after(items.value, event); };
+  const happens = (event: Event) => {
+    const there = items.value;
+    if (there) items.value = after(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Who joins has not been found.
+  };
   useEffect(() => hear((event) => { if (event.type !== 'Connected' && event.conversation === conversation_id) happens(event); }), [conversation_id]);
   const renew = (id: string) => void call('Groups.GetMembers', { conversation_id, user_ids: [id] }).then(({ members = [] }) => {
     items.value = items.value?.flatMap((m) => (m.user_id === id ? members : m));
@@ -48,11 +85,12 @@ export function Members({ dialog: d, group }: { dialog: Dialog; group: GetGroupR
   return (
     <>
       <ul class="card rows people" {...oneStop}>
-        {may(d, 'invite') && <li><button class="wide" data-item tabIndex={-1} onClick={() => openSheet(inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'))}><i class="face add"><Icon name="plus" /></i>{t.invitePeople}</button></li>}
-        {!items.value && <Wait />}
+        {may(d, 'invite') && !words && <li><button class="wide" data-item tabIndex={-1} onClick={() => openSheet(inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'))}><i class="face add"><Icon name="plus" /></i>{t.invitePeople}</button></li>}
+        {!items.value && (words && !open.value ? <li class="soft">{t.offline}</li> : <Wait />)}
+        {words && whole && !people.length && <li class="soft"><span role="status">{t.nothingFound}</span></li>}
         {people.map((m) => <One key={m.user_id} group={group} member={m.user_id === me.value ? group?.me ?? m : m} happens={happens} renew={() => renew(m.user_id!)} />)}
       </ul>
-      {isAdmin(d) && channel && whole && people.length < (d.info?.members ?? 0) && <p class="small soft below">{t.notAllListed}</p>}
+      {isAdmin(d) && channel && !words && whole && people.length < (d.info?.members ?? 0) && <p class="small soft below">{t.notAllListed}</p>}
       <div ref={end} />
     </>
   );

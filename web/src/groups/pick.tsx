@@ -10,7 +10,7 @@ import { Icon } from '../look/icons.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { hasAll, wordsOf } from '../text/search.ts';
+import { hasAll, pause, wordsOf } from '../text/search.ts';
 import { acquaintances, meetPeople } from './acquaintances.ts';
 
 interface Picked {
@@ -99,9 +99,6 @@ function One({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string)
     </label></li>
   );
 }
-
-/** pause is how long somebody stops typing before the server is asked. */
-const pause = 250;
 
 /** useFound finds who has a username, or an id of the app that Kith belongs to. */
 function useFound(sought: string): readonly string[] {

@@ -42,9 +42,9 @@ export const oneStop = {
   },
 };
 
-/** toList leads from a field to the list below it. */
-export function toList(event: KeyboardEvent) {
-  if (event.key !== 'ArrowDown') return;
+/** toList leads from a field to the list below it: by the arrow, or by any key if the caller says so. */
+export function toList(event: KeyboardEvent, anyKey = false) {
+  if (event.key !== 'ArrowDown' && !anyKey) return;
   const list = (event.currentTarget as HTMLElement).closest('dialog, section')!.querySelector<HTMLElement>('ul.scroll');
   if (list) itemsOf(list)[0]?.focus();
   event.preventDefault();

@@ -15,6 +15,7 @@ import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { whetherThere } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
+import { searchIn } from '../search/own.ts';
 import { lasting, t } from '../text/index.ts';
 import { may } from './actions.tsx';
 import { useAutoDelete } from './autodelete.ts';
@@ -41,6 +42,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <ChatFace dialog={d} size={38} />
           <span class="grow"><h1 class="who"><span class="cut" dir="auto">{title}</span>{d.peer && <Mark of={person(d.peer)} />}</h1><p class="small soft cut">{about(d)}</p></span>
         </a>
+        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}><Icon name="search" /></button>
         <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
       </header>
       <PinnedLine conversation={conversation} />

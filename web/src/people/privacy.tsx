@@ -14,6 +14,7 @@ import { HiddenChats } from './hidden.tsx';
 import { ruling } from './rule.tsx';
 import { reaching, ruleFor, seeing, sharing, type Chosen, type Ruled } from './rules.ts';
 import { useWards, Wards } from '../rights/ward.tsx';
+import { FrequentSetting } from '../search/frequent.tsx';
 import { say } from './words.ts';
 
 export { Looks } from './looks.tsx';
@@ -37,6 +38,7 @@ export function Privacy() {
         <Way name={say.hiddenChats} hint={say.hiddenWhat} value="" open={() => openSheet(HiddenChats)} />
         {wards && <Way name={say.allowChild} hint={say.allowChildHint} value={wards.length ? number(wards.length) : ''} open={() => openSheet(Wards)} />}
       </Rows>
+      <FrequentSetting />
     </>
   );
 }

@@ -80,6 +80,9 @@ export function brief(at: number): string {
   return days < 7 ? format(at, 'weekday', { weekday: 'short' }) : format(at, 'short', { day: 'numeric', month: 'short' });
 }
 
+/** dated is like brief, with the year if it is another one. */
+export const dated = (at: number) => (new Date(at).getFullYear() === new Date(serverNow()).getFullYear() ? brief(at) : format(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' }));
+
 /** ahead says when something is going to happen. */
 export function ahead(at: number): string {
   const days = Math.round((day(at) - day(serverNow())) / 86_400_000);

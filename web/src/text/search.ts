@@ -5,3 +5,6 @@ export const plain = (text: string) => text.toLowerCase().normalize('NFD').repla
 
 export const wordsOf = (sought: string) => plain(sought).split(/[\s@]+/).filter(Boolean);
 export const hasAll = (name: string, words: readonly string[]) => words.every((word) => plain(name).includes(word));
+
+/** pause is how long somebody stops typing before the server is asked, in ms. */
+export const pause = 250;

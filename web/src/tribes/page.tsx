@@ -10,6 +10,7 @@ import { pageOf } from '../people/follows.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { toChat, toTribe } from '../route.ts';
+import { searchIn } from '../search/own.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
@@ -41,6 +42,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
         <header class="bar">
           <a class="icon up" href={up} aria-label={t.back}><Icon name="back" /></a>
           {d ? <a class="title grow" href={toChat(conversation, 'details')}>{who}</a> : <div class="title grow">{who}</div>}
+          {d && <button class="icon" aria-label={say.searchPosts} onClick={() => searchIn(conversation)}><Icon name="search" /></button>}
           {d ? <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
             : <button class="button" aria-haspopup="dialog" onClick={() => void openPerson(of)}>{t.profile}</button>}
         </header>

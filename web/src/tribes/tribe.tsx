@@ -8,6 +8,7 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { placeOf } from '../look/menu.tsx';
 import { toChat, toTribe } from '../route.ts';
+import { searchIn } from '../search/own.ts';
 import { post } from '../store/outbox.ts';
 import { dialog, nameOf, person, tribes } from '../store/state.ts';
 import { overhear, soon } from '../store/sync.ts';
@@ -136,6 +137,7 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
         {role ? <>
           {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
           <button class="button little" aria-haspopup="menu" onClick={menu}><Icon name="check" small />{say.joined}<Icon name="down" small /></button>
+          <button class="button little" aria-label={say.searchPosts} title={say.searchPosts} onClick={() => searchIn(conversation_id)}><Icon name="search" small /></button>
         </> : <WayIn tribe={tribe} renew={renew} />}
       </p>
     </header>

@@ -93,7 +93,7 @@ export const en = {
   colours: 'Colours',
   themes: { system: 'As the system', light: 'Light', dark: 'Dark' },
   shortcuts: {
-    search: 'Find a chat', nextChat: 'Next chat, previous chat', back: 'Go back one step', move: 'Move in a list, a menu or the messages', aside: 'Links, votes and reactions in a message', menu: 'On a message: what to do with it',
+    search: 'Search', nextChat: 'Next chat, previous chat', back: 'Go back one step', move: 'Move in a list, a menu or the messages', aside: 'Links, votes and reactions in a message', menu: 'On a message: what to do with it',
     edit: 'In an empty field: edit your last message', send: 'Send', line: 'New line', help: 'Show these keys',
   },
 
@@ -157,6 +157,7 @@ export const en = {
   hideSays: 'You find it under Settings, Privacy',
   inCommon: 'Groups in common',
   whatToShow: 'What to show',
+  findMember: 'Find by name',
   membersTitle: 'Members',
   subscribersTitle: 'Subscribers',
   admins: 'Admins',

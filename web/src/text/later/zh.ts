@@ -85,7 +85,7 @@ export const zh: Later = {
   colours: '颜色',
   themes: { system: '跟随系统', light: '浅色', dark: '深色' },
   shortcuts: {
-    search: '查找聊天', nextChat: '下一个、上一个聊天', back: '返回上一步', move: '在列表、菜单或消息中移动', aside: '消息中的链接、投票和回应', menu: '选中消息时：打开操作菜单',
+    search: '搜索', nextChat: '下一个、上一个聊天', back: '返回上一步', move: '在列表、菜单或消息中移动', aside: '消息中的链接、投票和回应', menu: '选中消息时：打开操作菜单',
     edit: '输入框为空时：编辑上一条消息', send: '发送', line: '换行', help: '显示这些快捷键',
   },
   notHere: '你不在这个聊天中',
@@ -143,6 +143,7 @@ export const zh: Later = {
   hideSays: '可以在“设置”的“隐私”里找到它',
   inCommon: '共同的群组',
   whatToShow: '显示内容',
+  findMember: '按名字查找',
   membersTitle: '成员',
   subscribersTitle: '订阅者',
   admins: '管理员',

@@ -88,6 +88,7 @@ export const en = {
   // Posts
   noPosts: 'No posts yet',
   noPublicPosts: 'No public posts',
+  searchPosts: 'Search these posts',
   publicPosts: 'Public posts',
   writeFirst: 'Write the first one.',
   joinToRead: 'Members may read more.',

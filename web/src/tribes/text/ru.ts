@@ -89,6 +89,7 @@ export const ru: Words = {
   // Posts
   noPosts: 'Записей пока нет',
   noPublicPosts: 'Открытых записей нет',
+  searchPosts: 'Поиск по записям',
   publicPosts: 'Открытые записи',
   writeFirst: 'Напишите первую.',
   joinToRead: 'Участникам может быть видно больше.',

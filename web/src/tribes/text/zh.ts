@@ -89,6 +89,7 @@ export const zh: Words = {
   // Posts
   noPosts: '还没有帖子',
   noPublicPosts: '没有公开帖子',
+  searchPosts: '搜索帖子',
   publicPosts: '公开帖子',
   writeFirst: '来写第一篇吧。',
   joinToRead: '成员可能看到更多。',

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./crowd-F_RSSBd6.js";

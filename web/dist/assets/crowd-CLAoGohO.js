@@ -1,1 +1,0 @@
-export{t as Crowd}from"./crowd-V9e-9dEN.js";

@@ -1,1 +1,0 @@
-export{t as inviteTo,n as sayWhoNot}from"./invite-C0nZ0fJ0.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-V9e-9dEN.js";import{t}from"./group-B0NuDcg3.js";import{qt as n}from"./first-DQIvKejo.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

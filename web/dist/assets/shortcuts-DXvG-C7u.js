@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-t3Ah0nxs.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-CUE53pcs.js";

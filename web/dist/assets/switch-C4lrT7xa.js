@@ -1,1 +1,0 @@
-import{Ln as e,Nn as t,Ut as n}from"./first-DQIvKejo.js";import{t as r}from"./all-D75KOGtP.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

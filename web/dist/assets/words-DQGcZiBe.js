@@ -1,1 +1,0 @@
-export{t as say}from"./words-D5-d9t-W.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-CYSu78d4.js","assets/first-DQIvKejo.js","assets/first-BYqI2SOA.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./load-smEqGIX-.js";import{Tr as n}from"./first-DQIvKejo.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-BxEFLY7r.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-CYSu78d4.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./zh-BehmqxZi.js`),[])}),`./text/${t}.ts`,3));export{r as t};

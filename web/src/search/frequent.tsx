@@ -1,0 +1,73 @@
+// The people to whom the person writes most. The server computes the list each time, and this device does not store it.
+
+import { signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import type { FrequentResponse } from '../api/types.gen.ts';
+import { oneStop } from '../look/arrows.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Rows, Switch } from '../look/rows.tsx';
+import { toChat } from '../route.ts';
+import { post } from '../store/outbox.ts';
+import { nameOf, person } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { say } from './words.ts';
+
+/** So many fit into one row. */
+const most = 5;
+
+const frequent = signal<FrequentResponse | undefined>(undefined);
+
+/** turn counts questions and changes: an answer is dropped if either came after its question. */
+let turn = 0;
+
+function ask() {
+  const mine = ++turn;
+  call('Search.Frequent', {}).then((now) => { if (mine === turn) frequent.value = now; }, () => {}); // The list is only a shortcut.
+}
+
+/** change shows at once what the server is being told. */
+function change(next: FrequentResponse, told: Promise<unknown>) {
+  turn++;
+  frequent.value = next;
+  told.catch(ask); // The page shows the server's sentence.
+}
+
+function useFrequent() {
+  useEffect(() => { if (open.value) ask(); }, [open.value]);
+  return frequent.value;
+}
+
+export function Frequent() {
+  const people = useFrequent()?.people ?? [];
+  if (!people.length) return null;
+  const forget = (conversation_id?: number) => {
+    change({ people: people.filter((p) => p.conversation_id !== conversation_id) }, post('Search.ForgetFrequent', { conversation_id }));
+    document.getElementById('search')!.focus(); // The button has gone.
+  };
+  return (
+    <div class="often">
+      <h2 id="often">{say.often}</h2>
+      <ul aria-labelledby="often" {...oneStop}>
+        {people.slice(0, most).map(({ conversation_id, peer = '' }) => (
+          <li key={peer}>
+            <a href={toChat(conversation_id!)} data-item tabIndex={-1}><PersonFace id={peer} presence /><span class="tiny cut" dir="auto">{nameOf(person(peer)).split(' ')[0]}</span></a>
+            <button tabIndex={-1} aria-label={say.forget(nameOf(person(peer)))} title={t.remove} onClick={() => forget(conversation_id)}><Icon name="x" small /></button>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+/** FrequentSetting is a part of the page about privacy. */
+export function FrequentSetting() {
+  const now = useFrequent();
+  return (
+    <>
+      <h2>{t.search}</h2>
+      <Rows><Switch name={say.suggest} hint={say.suggestSays} on={now && !now.off} set={(on) => change({ off: !on }, post('Search.SetFrequent', { on }))} /></Rows>
+    </>
+  );
+}

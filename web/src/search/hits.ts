@@ -1,0 +1,42 @@
+// What becomes of the messages that were found. These functions change nothing.
+
+import type { FoundMessage } from '../api/types.gen.ts';
+import type { Heard } from '../store/sync.ts';
+
+/** removes says whether a message is gone after an event. */
+export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage): boolean {
+  if (event.type === 'MessagesHidden') return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
+  if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
+  if (event.conversation !== conversation_id) return false;
+  if (event.type === 'MessagesExpired') return seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0);
+  return event.type === 'MessageRevoked' && event.body.seq === seq;
+}
+
+/** alters says whether only the server knows if a message is still found after an event. */
+export function alters(event: Heard, { conversation_id, seq }: FoundMessage): boolean {
+  if (event.conversation !== conversation_id) return false;
+  return event.type === 'AccessChanged' || ((event.type === 'MessageEdited' || event.type === 'PostChanged') && event.body.seq === seq);
+}
+
+/** So many characters stay before the first word that was found: a row has room for only two lines. */
+const lead = 30;
+
+/** piecesOf cuts an excerpt where the words that were found begin and end. Every second piece is such a word. */
+export function piecesOf({ excerpt = '', words = [] }: FoundMessage): string[] {
+  const pieces: string[] = [];
+  let done = 0;
+  for (const { offset = 0, length = 0 } of words) {
+    if (offset < done) continue;
+    pieces.push(excerpt.slice(done, offset), excerpt.slice(offset, (done = offset + length)));
+  }
+  if (pieces[0]) pieces[0] = ending(pieces[0]);
+  return [...pieces, excerpt.slice(done)];
+}
+
+/** ending is the end of a text, from the beginning of a word if there is one. A wide character counts twice. No line breaks after the dots. */
+function ending(text: string): string {
+  const all = [...text];
+  let first = all.length;
+  for (let room = lead; first > 0 && room > 0; first--) room -= all[first - 1]! >= '\u2e80' ? 2 : 1;
+  return first ? `…\u2060${all.slice(first).join('').replace(/^\p{L}{0,12}\p{P}*\s+(?=\S)/u, '')}` : text;
+}

@@ -1,0 +1,114 @@
+// Asks the server for what the person is looking for. Results are only in the memory of the page.
+
+import { computed, effect, signal } from '@preact/signals';
+import { call, open, type Refused } from '../api/link.ts';
+import type { FoundConversation, FoundMessage, SearchMessagesResponse, Sought } from '../api/types.gen.ts';
+import { meet } from '../store/state.ts';
+import { hear, type Heard } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
+import { pause } from '../text/search.ts';
+import { alters, removes } from './hits.ts';
+import { filtered, filters, typed } from './own.ts';
+import { boundsOf } from './periods.ts';
+
+export interface Results extends Omit<SearchMessagesResponse, 'found'> {
+  hits: readonly FoundMessage[];
+  people: readonly string[];
+  conversations: readonly FoundConversation[];
+  refused?: string; // The server's sentence.
+}
+
+/** results stay while the next ones are asked for, so that the list does not blink. */
+export const results = signal<Results | undefined>(undefined);
+export const busy = signal(false);
+
+/** Names are asked for until there are so many, in at most so many pages. Who wants others writes more letters. */
+const enough = { names: 8, pages: 10 };
+
+/** A Search is one question with all its pages. Only the current one changes the results. */
+class Search {
+  private readonly sought: Sought;
+  private readonly within?: number;
+  private meanwhile: Heard[] = []; // The events since the last page was asked for. It may be older than they are.
+
+  constructor(sought: Sought, within?: number) {
+    this.sought = sought;
+    this.within = within;
+  }
+
+  first = (named: boolean) => this.show(async () => {
+    const [names, { found = [], ...page }] = await Promise.all([namesFor(named ? this.sought.words : ''), this.page('')]);
+    return { ...names, ...page, hits: found };
+  });
+
+  next = (cursor: string) => this.show(async () => {
+    const { found = [], cursor: next, unindexed, forgiven } = await this.page(cursor);
+    const there = results.peek()!;
+    return { ...there, hits: [...there.hits, ...found], cursor: next, unindexed: there.unindexed || unindexed, forgiven: there.forgiven || forgiven, refused: undefined };
+  }, true);
+
+  hears(event: Heard) {
+    if (busy.peek()) this.meanwhile.push(event);
+    const there = results.peek();
+    if (!there?.hits.some((hit) => removes(event, hit) || alters(event, hit))) return;
+    results.value = { ...there, hits: there.hits.filter((hit) => !removes(event, hit)) };
+    if (there.hits.some((hit) => alters(event, hit))) again();
+  }
+
+  private page(cursor: string) {
+    const { sought, within } = this;
+    return within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor });
+  }
+
+  private async show(ask: () => Promise<Results>, adds = false) {
+    busy.value = true;
+    const got = await ask().catch((no: Refused): Results => ({ hits: [], people: [], conversations: [], ...(adds && results.peek()), refused: no.message }));
+    if (current !== this) return;
+    const events = this.meanwhile.splice(0);
+    results.value = got;
+    busy.value = false;
+    for (const event of events) this.hears(event);
+  }
+}
+
+async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversations'>> {
+  const [people, conversations]: [string[], FoundConversation[]] = [[], []];
+  for (let cursor = '', pages = 0; words && pages < enough.pages && people.length + conversations.length < enough.names; pages++) {
+    const page = await call('Search.Names', { words, cursor });
+    meet(page.people);
+    people.push(...(page.people ?? []).map((p) => p.user_id!));
+    conversations.push(...page.conversations ?? []);
+    if (!page.cursor) break;
+    cursor = page.cursor;
+  }
+  return { people: [...new Set(people)], conversations };
+}
+
+let current: Search | undefined;
+const round = signal(0);
+
+/** again asks the same question anew. */
+export const again = () => { round.value++; };
+
+/** more asks for the next page, unless one is on its way. */
+export function more() {
+  const cursor = results.peek()?.cursor;
+  if (cursor && !busy.peek()) void current?.next(cursor);
+}
+
+const words = computed(() => typed.value.trim());
+
+/** complete says that there is something to look for. A conversation alone is not enough. */
+export const complete = computed(() => Boolean(words.value || filters.value.kind || filters.value.from || filters.value.when));
+
+effect(() => {
+  void round.value;
+  const { kind, from, when, within } = filters.value;
+  const search = (current = complete.value && open.value ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within) : undefined);
+  busy.value = Boolean(search);
+  if (!search) return void (results.value = undefined); // Without a connection nobody would say that a message was deleted.
+  const timer = setTimeout(() => void search.first(!filtered.peek()), pause);
+  return () => clearTimeout(timer);
+});
+
+hear((event) => current?.hears(event));
