@@ -56,6 +56,7 @@ var imports = map[string]string{
 	"gateway/httpapi":             "actors/entity actors/pb gateway/wire gateway/auth gateway/limit gateway/files",
 	"gateway/files":               "actors/entity actors/pb gateway/keyfile gateway/limit gateway/media gateway/outbound storage/objects",
 	"gateway/outbound":            "actors/entity actors/pb gateway/wire",
+	"gateway/push":                "actors/entity actors/pb gateway/keyfile gateway/outbound policies",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
 	"gateway/monitor":             "actors/entity gateway/keyfile",
 	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/outbound gateway/signin",

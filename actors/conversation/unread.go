@@ -13,6 +13,13 @@ import (
 // Markers has how far each member has read.
 var Markers = entity.TableBy[pb.MarkerKey]()
 
+// Mentions lists the members whom each message mentions. The feature receipts writes it.
+var Mentions = entity.TableBy[pb.MentionsKey]()
+
+// MaxMentionNotices bounds the notifications for one message.
+var MaxMentionNotices = entity.NewCount("max_mention_notices", 5, entity.Setting[int]{Unit: "people", Least: 0, Most: 100,
+	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
+
 var (
 	marked   = entity.TableBy[pb.MarkedKey]()
 	lastGone = entity.OneRow[pb.Expired]()

@@ -19,10 +19,21 @@ type Follower struct {
 	Events []proto.Message // it gets events of these types
 	Past   bool            // a new follower also gets all events that are still in the logs
 	Index  *Index          // set if it keeps the index; then the host runs it without a handler
+	// From is a type of event. The follower gets nothing of a tenant before the first one, so it costs nothing
+	// where it is not used. nil: it follows from the start.
+	From proto.Message
+	// Together gives it each event without waiting for the one before, and lets it take its time. Its events never move to
+	// the outbox, so it must end each within seconds. Up to MaxTogether are in progress.
+	Together bool
 
+	from   uint32
 	types  map[uint32]bool
 	number uint64
 }
+
+// MaxTogether bounds the events that a Follower with Together has at one time. 131,072: what the busiest server has in
+// four seconds, and about 20 MB.
+const MaxTogether = 128 << 10
 
 // FollowedBy declares a follower.
 func FollowedBy(f Follower) Part { return Part{follower: &f} }
@@ -44,6 +55,9 @@ func (r *Registry) addFollowers(features []Feature) (errs []error) {
 				}
 				follower.types[t.Number] = true
 			}
+			if follower.From != nil {
+				follower.from = r.events.byName[follower.From.ProtoReflect().Descriptor().FullName()].Number
+			}
 			if r.followers[follower.Name] != nil || follower.Name == "" {
 				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, follower.Name))
 			}
@@ -61,6 +75,9 @@ func (r *Registry) Follower(name string) *Follower { return r.followers[name] }
 
 // Follows reports whether the follower gets events of a type.
 func (f *Follower) Follows(eventType uint32) bool { return f.types[eventType] }
+
+// BeginsWith reports whether a type of event is that of From.
+func (f *Follower) BeginsWith(eventType uint32) bool { return f.From != nil && f.from == eventType }
 
 // To returns the address of a follower in the outbox.
 func (f *Follower) To(t Tenant) Ref { return Ref{t, pb.Kind_OUTSIDE, f.number} }

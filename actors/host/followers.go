@@ -21,7 +21,7 @@ type Follower interface {
 	Wants(t entity.Tenant) bool
 	// Handle starts to handle an event and returns at once. It calls done from another goroutine.
 	// After an error the event is handled again later, for as long as the tenant's policy allows.
-	// The events of an entity come one at a time and in order. One may come twice.
+	// The events of an entity come one at a time and in order, unless it has Together. One may come twice.
 	Handle(e entity.Entry, done func(error))
 }
 
@@ -48,6 +48,7 @@ type following struct {
 	come   atomic.Pointer[entity.Progress] // everything up to here was handled or is in the outbox
 	stored atomic.Pointer[entity.Progress] // the same in the latest commit
 	asked  atomic.Bool                     // read will run
+	begun  atomic.Pointer[[]uint32]        // as in entity.Progress; the committer replaces it
 
 	reading sync.Mutex    // held by read; guards what is below
 	commit  uint64        // the last one whose events were read
@@ -130,6 +131,7 @@ func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 			f.come.Store(&entity.Progress{Follower: name, Commit: c.stamp, Read: f.beginning()})
 		}
 		come := f.come.Load()
+		f.begun.Store(&come.Begun)
 		f.commit, f.walked, f.stuckAt = come.Commit, come.Read, come.StuckAt
 		fs.byName[name], fs.all = f, append(fs.all, f)
 	}
@@ -153,7 +155,7 @@ func (fs *followers) progress() (all []*entity.Progress) {
 	for _, f := range fs.all {
 		come := f.come.Load()
 		f.stored.Store(come)
-		all = append(all, come)
+		all = append(all, f.withBegun(come))
 	}
 	if ix := fs.core.indexer; ix != nil {
 		all = append(all, &entity.Progress{Follower: ix.Name, Commit: ix.come.Load().Commit})
@@ -163,12 +165,17 @@ func (fs *followers) progress() (all []*entity.Progress) {
 
 // note adds an event to the journal if somebody wants it.
 func (fs *followers) note(e *entity.Event) {
+	for _, f := range fs.all {
+		if f.BeginsWith(e.Type.Number) {
+			f.beginIn(e.Ref.Tenant)
+		}
+	}
 	if ix := fs.core.indexer; fs.core.tails.any.Load() || ix != nil && ix.Follows(e.Type.Number) {
 		fs.journal.Add(e)
 		return
 	}
 	for _, f := range fs.all {
-		if f.Follows(e.Type.Number) && f.does.Wants(e.Ref.Tenant) {
+		if f.Follows(e.Type.Number) && f.hasBegun(e.Ref.Tenant) && f.does.Wants(e.Ref.Tenant) {
 			fs.journal.Add(e)
 			return
 		}
@@ -284,7 +291,7 @@ func (f *following) behind() float64 {
 
 // wants reports whether the follower handles an event.
 func (f *following) wants(e entity.Entry) bool {
-	return f.Follows(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.does.Wants(e.Ref.Tenant)
+	return f.Follows(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.hasBegun(e.Ref.Tenant) && f.does.Wants(e.Ref.Tenant)
 }
 
 // room returns how many events may be read, and how many of the past. If there is no room, read
@@ -292,10 +299,14 @@ func (f *following) wants(e entity.Entry) bool {
 func (f *following) room() (all, past int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.held >= maxFollowed {
+	most := maxFollowed
+	if f.Together {
+		most = entity.MaxTogether
+	}
+	if f.held >= most {
 		f.more = maxFollowed / 2
 	}
-	return maxFollowed - f.held, maxPast - f.held
+	return most - f.held, maxPast - f.held
 }
 
 // readLogs adds events of the past, in the order of their keys. It reads the same view as the
@@ -350,6 +361,9 @@ func (f *following) add(events []entity.Entry, recent, room int) {
 		f.more = maxFollowed / 2
 	}
 	for i, e := range events {
+		if f.Together {
+			break
+		}
 		if l := f.queue(e, lined{e.Seq, p, i >= recent}); l != nil {
 			begun = append(begun, first{e, l})
 		}
@@ -358,6 +372,9 @@ func (f *following) add(events []entity.Entry, recent, room int) {
 	f.mu.Unlock()
 	for _, b := range begun {
 		f.begin(b.Entry, b.line)
+	}
+	for i := 0; f.Together && i < len(events); i++ {
+		f.beginBeside(events[i], p)
 	}
 }
 

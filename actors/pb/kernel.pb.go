@@ -1057,8 +1057,10 @@ type Progress struct {
 	Follower string                 `protobuf:"bytes,1,opt,name=follower,proto3" json:"follower,omitempty"`
 	Commit   uint64                 `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"` // It has handled everything that this commit and earlier ones wrote to the journal.
 	// While it reads all logs, the key of the last event that it has handled there.
-	Read          []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
-	StuckAt       int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // Since when it cannot read the next row, in Unix milliseconds; 0: it can.
+	Read    []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
+	StuckAt int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // Since when it cannot read the next row, in Unix milliseconds; 0: it can.
+	// Only for a follower that begins with an event: the tenants in which that has happened, in ascending order.
+	Begun         []uint32 `protobuf:"varint,5,rep,packed,name=begun,proto3" json:"begun,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1119,6 +1121,13 @@ func (x *Progress) GetStuckAt() int64 {
 		return x.StuckAt
 	}
 	return 0
+}
+
+func (x *Progress) GetBegun() []uint32 {
+	if x != nil {
+		return x.Begun
+	}
+	return nil
 }
 
 // A Journal row names the events of one commit that somebody follows. The first elements of all
@@ -1410,12 +1419,13 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x03Lag\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\x03R\x02by\"m\n" +
+	"\x02by\x18\x03 \x01(\x03R\x02by\"\x83\x01\n" +
 	"\bProgress\x12\x1a\n" +
 	"\bfollower\x18\x01 \x01(\tR\bfollower\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\x04R\x06commit\x12\x12\n" +
 	"\x04read\x18\x03 \x01(\fR\x04read\x12\x19\n" +
-	"\bstuck_at\x18\x04 \x01(\x03R\astuckAt\"\xcd\x01\n" +
+	"\bstuck_at\x18\x04 \x01(\x03R\astuckAt\x12\x14\n" +
+	"\x05begun\x18\x05 \x03(\rR\x05begun\"\xcd\x01\n" +
 	"\aJournal\x12\x18\n" +
 	"\atenants\x18\x01 \x03(\rR\atenants\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\rR\x05kinds\x12\x1a\n" +

@@ -76,6 +76,61 @@ func (PushAddress_Provider) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{1, 0}
 }
 
+type SettlePushRequest_Outcome int32
+
+const (
+	SettlePushRequest_OUTCOME_UNSPECIFIED SettlePushRequest_Outcome = 0 // Nothing was sent, and nothing has to be.
+	SettlePushRequest_SHOWN               SettlePushRequest_Outcome = 1
+	SettlePushRequest_TAKEN_BACK          SettlePushRequest_Outcome = 2
+	SettlePushRequest_FAILED              SettlePushRequest_Outcome = 3 // It is tried again.
+	SettlePushRequest_DEAD                SettlePushRequest_Outcome = 4 // The provider does not know the token.
+)
+
+// Enum value maps for SettlePushRequest_Outcome.
+var (
+	SettlePushRequest_Outcome_name = map[int32]string{
+		0: "OUTCOME_UNSPECIFIED",
+		1: "SHOWN",
+		2: "TAKEN_BACK",
+		3: "FAILED",
+		4: "DEAD",
+	}
+	SettlePushRequest_Outcome_value = map[string]int32{
+		"OUTCOME_UNSPECIFIED": 0,
+		"SHOWN":               1,
+		"TAKEN_BACK":          2,
+		"FAILED":              3,
+		"DEAD":                4,
+	}
+)
+
+func (x SettlePushRequest_Outcome) Enum() *SettlePushRequest_Outcome {
+	p := new(SettlePushRequest_Outcome)
+	*p = x
+	return p
+}
+
+func (x SettlePushRequest_Outcome) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SettlePushRequest_Outcome) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_push_push_proto_enumTypes[1].Descriptor()
+}
+
+func (SettlePushRequest_Outcome) Type() protoreflect.EnumType {
+	return &file_actors_feature_push_push_proto_enumTypes[1]
+}
+
+func (x SettlePushRequest_Outcome) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SettlePushRequest_Outcome.Descriptor instead.
+func (SettlePushRequest_Outcome) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30, 0}
+}
+
 type PushSettings_Preview int32
 
 const (
@@ -109,11 +164,11 @@ func (x PushSettings_Preview) String() string {
 }
 
 func (PushSettings_Preview) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_push_push_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_push_push_proto_enumTypes[2].Descriptor()
 }
 
 func (PushSettings_Preview) Type() protoreflect.EnumType {
-	return &file_actors_feature_push_push_proto_enumTypes[1]
+	return &file_actors_feature_push_push_proto_enumTypes[2]
 }
 
 func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
@@ -122,7 +177,7 @@ func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushSettings_Preview.Descriptor instead.
 func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{22, 0}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41, 0}
 }
 
 // A PushNotification is what a device receives, as JSON with these field names and with numbers as numbers. Fields
@@ -1116,6 +1171,1041 @@ func (*LosePushTokenResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{19}
 }
 
+// PushNews is what has happened in a part of a log.
+type PushNews struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // New messages have seqs after this one,
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // and up to this one; 0: there are none.
+	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked, or have expired.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushNews) Reset() {
+	*x = PushNews{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushNews) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushNews) ProtoMessage() {}
+
+func (x *PushNews) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushNews.ProtoReflect.Descriptor instead.
+func (*PushNews) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *PushNews) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *PushNews) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *PushNews) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+type PushReceiversRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	News           *PushNews              `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
+	Cursor         uint64                 `protobuf:"varint,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PushReceiversRequest) Reset() {
+	*x = PushReceiversRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushReceiversRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushReceiversRequest) ProtoMessage() {}
+
+func (x *PushReceiversRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushReceiversRequest.ProtoReflect.Descriptor instead.
+func (*PushReceiversRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *PushReceiversRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *PushReceiversRequest) GetNews() *PushNews {
+	if x != nil {
+		return x.News
+	}
+	return nil
+}
+
+func (x *PushReceiversRequest) GetCursor() uint64 {
+	if x != nil {
+		return x.Cursor
+	}
+	return 0
+}
+
+type PushReceiversResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Cursor        uint64                 `protobuf:"varint,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // 0: this is the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushReceiversResponse) Reset() {
+	*x = PushReceiversResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushReceiversResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushReceiversResponse) ProtoMessage() {}
+
+func (x *PushReceiversResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushReceiversResponse.ProtoReflect.Descriptor instead.
+func (*PushReceiversResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *PushReceiversResponse) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *PushReceiversResponse) GetCursor() uint64 {
+	if x != nil {
+		return x.Cursor
+	}
+	return 0
+}
+
+type OwePushRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	News           *PushNews              `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *OwePushRequest) Reset() {
+	*x = OwePushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwePushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwePushRequest) ProtoMessage() {}
+
+func (x *OwePushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwePushRequest.ProtoReflect.Descriptor instead.
+func (*OwePushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *OwePushRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *OwePushRequest) GetNews() *PushNews {
+	if x != nil {
+		return x.News
+	}
+	return nil
+}
+
+type OwePushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Due           []*PushTarget          `protobuf:"bytes,1,rep,name=due,proto3" json:"due,omitempty"`
+	Slowed        uint32                 `protobuf:"varint,2,opt,name=slowed,proto3" json:"slowed,omitempty"` // Devices that have to wait, because they have got many pushes and have not connected.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwePushResponse) Reset() {
+	*x = OwePushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwePushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwePushResponse) ProtoMessage() {}
+
+func (x *OwePushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwePushResponse.ProtoReflect.Descriptor instead.
+func (*OwePushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *OwePushResponse) GetDue() []*PushTarget {
+	if x != nil {
+		return x.Due
+	}
+	return nil
+}
+
+func (x *OwePushResponse) GetSlowed() uint32 {
+	if x != nil {
+		return x.Slowed
+	}
+	return 0
+}
+
+// A PushTarget is a device for which something can be sent now. The fields are those of its PushToken.
+type PushTarget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Provider      PushAddress_Provider   `protobuf:"varint,2,opt,name=provider,proto3,enum=kith.v1.PushAddress_Provider" json:"provider,omitempty"`
+	Service       string                 `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushTarget) Reset() {
+	*x = PushTarget{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushTarget) ProtoMessage() {}
+
+func (x *PushTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushTarget.ProtoReflect.Descriptor instead.
+func (*PushTarget) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *PushTarget) GetDeviceId() string {
+	if x != nil {
+		return x.DeviceId
+	}
+	return ""
+}
+
+func (x *PushTarget) GetProvider() PushAddress_Provider {
+	if x != nil {
+		return x.Provider
+	}
+	return PushAddress_PROVIDER_UNSPECIFIED
+}
+
+func (x *PushTarget) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+type DuePushRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DuePushRequest) Reset() {
+	*x = DuePushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DuePushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DuePushRequest) ProtoMessage() {}
+
+func (x *DuePushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DuePushRequest.ProtoReflect.Descriptor instead.
+func (*DuePushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *DuePushRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type DuePushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Due           []*PushTarget          `protobuf:"bytes,2,rep,name=due,proto3" json:"due,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DuePushResponse) Reset() {
+	*x = DuePushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DuePushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DuePushResponse) ProtoMessage() {}
+
+func (x *DuePushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DuePushResponse.ProtoReflect.Descriptor instead.
+func (*DuePushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *DuePushResponse) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *DuePushResponse) GetDue() []*PushTarget {
+	if x != nil {
+		return x.Due
+	}
+	return nil
+}
+
+type ComposePushRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComposePushRequest) Reset() {
+	*x = ComposePushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComposePushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComposePushRequest) ProtoMessage() {}
+
+func (x *ComposePushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComposePushRequest.ProtoReflect.Descriptor instead.
+func (*ComposePushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ComposePushRequest) GetDeviceId() string {
+	if x != nil {
+		return x.DeviceId
+	}
+	return ""
+}
+
+type ComposePushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notice        *PushNotice            `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`             // For Settle. Absent: nothing is due.
+	Notification  *PushNotification      `protobuf:"bytes,2,opt,name=notification,proto3" json:"notification,omitempty"` // Without the badge. Absent: the notice needs none any more.
+	Phrase        string                 `protobuf:"bytes,3,opt,name=phrase,proto3" json:"phrase,omitempty"`             // English words that end the body, once they are translated.
+	Language      string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
+	Address       *PushAddress           `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`
+	TokenTurn     uint64                 `protobuf:"varint,6,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
+	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // Stands for the tag where providers can read it.
+	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // Number of different ones that the device has or is owed.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComposePushResponse) Reset() {
+	*x = ComposePushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComposePushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComposePushResponse) ProtoMessage() {}
+
+func (x *ComposePushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComposePushResponse.ProtoReflect.Descriptor instead.
+func (*ComposePushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *ComposePushResponse) GetNotice() *PushNotice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+func (x *ComposePushResponse) GetNotification() *PushNotification {
+	if x != nil {
+		return x.Notification
+	}
+	return nil
+}
+
+func (x *ComposePushResponse) GetPhrase() string {
+	if x != nil {
+		return x.Phrase
+	}
+	return ""
+}
+
+func (x *ComposePushResponse) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+func (x *ComposePushResponse) GetAddress() *PushAddress {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+func (x *ComposePushResponse) GetTokenTurn() uint64 {
+	if x != nil {
+		return x.TokenTurn
+	}
+	return 0
+}
+
+func (x *ComposePushResponse) GetCollapseKey() string {
+	if x != nil {
+		return x.CollapseKey
+	}
+	return ""
+}
+
+func (x *ComposePushResponse) GetTags() uint32 {
+	if x != nil {
+		return x.Tags
+	}
+	return 0
+}
+
+type SettlePushRequest struct {
+	state             protoimpl.MessageState    `protogen:"open.v1"`
+	DeviceId          string                    `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Notice            *PushNotice               `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // As Compose has returned it.
+	TokenTurn         uint64                    `protobuf:"varint,3,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
+	Outcome           SettlePushRequest_Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=kith.v1.SettlePushRequest_Outcome" json:"outcome,omitempty"`
+	Seq               uint64                    `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // With SHOWN: of the notification.
+	RetryAfterSeconds uint32                    `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // With FAILED: what the provider has asked for.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SettlePushRequest) Reset() {
+	*x = SettlePushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettlePushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettlePushRequest) ProtoMessage() {}
+
+func (x *SettlePushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettlePushRequest.ProtoReflect.Descriptor instead.
+func (*SettlePushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *SettlePushRequest) GetDeviceId() string {
+	if x != nil {
+		return x.DeviceId
+	}
+	return ""
+}
+
+func (x *SettlePushRequest) GetNotice() *PushNotice {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+func (x *SettlePushRequest) GetTokenTurn() uint64 {
+	if x != nil {
+		return x.TokenTurn
+	}
+	return 0
+}
+
+func (x *SettlePushRequest) GetOutcome() SettlePushRequest_Outcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return SettlePushRequest_OUTCOME_UNSPECIFIED
+}
+
+func (x *SettlePushRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *SettlePushRequest) GetRetryAfterSeconds() uint32 {
+	if x != nil {
+		return x.RetryAfterSeconds
+	}
+	return 0
+}
+
+type SettlePushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	More          bool                   `protobuf:"varint,1,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettlePushResponse) Reset() {
+	*x = SettlePushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettlePushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettlePushResponse) ProtoMessage() {}
+
+func (x *SettlePushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettlePushResponse.ProtoReflect.Descriptor instead.
+func (*SettlePushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *SettlePushResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+type RemindPushRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemindPushRequest) Reset() {
+	*x = RemindPushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemindPushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemindPushRequest) ProtoMessage() {}
+
+func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemindPushRequest.ProtoReflect.Descriptor instead.
+func (*RemindPushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *RemindPushRequest) GetDeviceId() string {
+	if x != nil {
+		return x.DeviceId
+	}
+	return ""
+}
+
+type RemindPushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemindPushResponse) Reset() {
+	*x = RemindPushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemindPushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemindPushResponse) ProtoMessage() {}
+
+func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemindPushResponse.ProtoReflect.Descriptor instead.
+func (*RemindPushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{33}
+}
+
+type PushReachableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushReachableRequest) Reset() {
+	*x = PushReachableRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushReachableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushReachableRequest) ProtoMessage() {}
+
+func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushReachableRequest.ProtoReflect.Descriptor instead.
+func (*PushReachableRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *PushReachableRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type PushReachableResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushReachableResponse) Reset() {
+	*x = PushReachableResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushReachableResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushReachableResponse) ProtoMessage() {}
+
+func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushReachableResponse.ProtoReflect.Descriptor instead.
+func (*PushReachableResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *PushReachableResponse) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type PushPeekRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	After          uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`
+	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	Shown          []uint64               `protobuf:"varint,4,rep,packed,name=shown,proto3" json:"shown,omitempty"` // Seqs of messages that devices may show.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PushPeekRequest) Reset() {
+	*x = PushPeekRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushPeekRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushPeekRequest) ProtoMessage() {}
+
+func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushPeekRequest.ProtoReflect.Descriptor instead.
+func (*PushPeekRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *PushPeekRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *PushPeekRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *PushPeekRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *PushPeekRequest) GetShown() []uint64 {
+	if x != nil {
+		return x.Shown
+	}
+	return nil
+}
+
+type PushPeekResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Type     Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
+	Name     string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	PageOf   string                 `protobuf:"bytes,3,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`
+	Discreet bool                   `protobuf:"varint,4,opt,name=discreet,proto3" json:"discreet,omitempty"`
+	Read     uint64                 `protobuf:"varint,5,opt,name=read,proto3" json:"read,omitempty"` // Seq of the last message that the caller has read.
+	// Unread messages, the latest first: for each author the latest one, and the latest that mentions the caller.
+	Messages      []*PushPeekResponse_Message `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`
+	Gone          []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushPeekResponse) Reset() {
+	*x = PushPeekResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushPeekResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushPeekResponse) ProtoMessage() {}
+
+func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushPeekResponse.ProtoReflect.Descriptor instead.
+func (*PushPeekResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *PushPeekResponse) GetType() Conversation_Type {
+	if x != nil {
+		return x.Type
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+func (x *PushPeekResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PushPeekResponse) GetPageOf() string {
+	if x != nil {
+		return x.PageOf
+	}
+	return ""
+}
+
+func (x *PushPeekResponse) GetDiscreet() bool {
+	if x != nil {
+		return x.Discreet
+	}
+	return false
+}
+
+func (x *PushPeekResponse) GetRead() uint64 {
+	if x != nil {
+		return x.Read
+	}
+	return 0
+}
+
+func (x *PushPeekResponse) GetMessages() []*PushPeekResponse_Message {
+	if x != nil {
+		return x.Messages
+	}
+	return nil
+}
+
+func (x *PushPeekResponse) GetGone() []uint64 {
+	if x != nil {
+		return x.Gone
+	}
+	return nil
+}
+
 // PushChanged is sent when the user's settings for notifications have changed, or a device has lost its token.
 // Push.Get returns the new state.
 type PushChanged struct {
@@ -1126,7 +2216,7 @@ type PushChanged struct {
 
 func (x *PushChanged) Reset() {
 	*x = PushChanged{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	mi := &file_actors_feature_push_push_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +2228,7 @@ func (x *PushChanged) String() string {
 func (*PushChanged) ProtoMessage() {}
 
 func (x *PushChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[20]
+	mi := &file_actors_feature_push_push_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +2241,7 @@ func (x *PushChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushChanged.ProtoReflect.Descriptor instead.
 func (*PushChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{38}
 }
 
 // PushRegistered is sent when a device of the user has got a new token.
@@ -1164,7 +2254,7 @@ type PushRegistered struct {
 
 func (x *PushRegistered) Reset() {
 	*x = PushRegistered{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	mi := &file_actors_feature_push_push_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +2266,7 @@ func (x *PushRegistered) String() string {
 func (*PushRegistered) ProtoMessage() {}
 
 func (x *PushRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[21]
+	mi := &file_actors_feature_push_push_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +2279,7 @@ func (x *PushRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRegistered.ProtoReflect.Descriptor instead.
 func (*PushRegistered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PushRegistered) GetDeviceId() string {
@@ -1197,6 +2287,43 @@ func (x *PushRegistered) GetDeviceId() string {
 		return x.DeviceId
 	}
 	return ""
+}
+
+// PushDue wakes the part of the server that sends notifications. Clients ignore it.
+type PushDue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushDue) Reset() {
+	*x = PushDue{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushDue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushDue) ProtoMessage() {}
+
+func (x *PushDue) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushDue.ProtoReflect.Descriptor instead.
+func (*PushDue) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{40}
 }
 
 // PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
@@ -1220,7 +2347,7 @@ type PushSettings struct {
 
 func (x *PushSettings) Reset() {
 	*x = PushSettings{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	mi := &file_actors_feature_push_push_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +2359,7 @@ func (x *PushSettings) String() string {
 func (*PushSettings) ProtoMessage() {}
 
 func (x *PushSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[22]
+	mi := &file_actors_feature_push_push_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +2372,7 @@ func (x *PushSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushSettings.ProtoReflect.Descriptor instead.
 func (*PushSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PushSettings) GetOff() bool {
@@ -1318,7 +2445,7 @@ type PushToken struct {
 
 func (x *PushToken) Reset() {
 	*x = PushToken{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_push_push_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +2457,7 @@ func (x *PushToken) String() string {
 func (*PushToken) ProtoMessage() {}
 
 func (x *PushToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[23]
+	mi := &file_actors_feature_push_push_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +2470,7 @@ func (x *PushToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushToken.ProtoReflect.Descriptor instead.
 func (*PushToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PushToken) GetProvider() PushAddress_Provider {
@@ -1392,7 +2519,7 @@ type PushAttention struct {
 
 func (x *PushAttention) Reset() {
 	*x = PushAttention{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_push_push_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +2531,7 @@ func (x *PushAttention) String() string {
 func (*PushAttention) ProtoMessage() {}
 
 func (x *PushAttention) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[24]
+	mi := &file_actors_feature_push_push_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +2544,7 @@ func (x *PushAttention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAttention.ProtoReflect.Descriptor instead.
 func (*PushAttention) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PushAttention) GetDevice() string {
@@ -1446,7 +2573,7 @@ type PushHolder struct {
 
 func (x *PushHolder) Reset() {
 	*x = PushHolder{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_push_push_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +2585,7 @@ func (x *PushHolder) String() string {
 func (*PushHolder) ProtoMessage() {}
 
 func (x *PushHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[25]
+	mi := &file_actors_feature_push_push_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +2598,7 @@ func (x *PushHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushHolder.ProtoReflect.Descriptor instead.
 func (*PushHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PushHolder) GetUserId() string {
@@ -1504,7 +2631,7 @@ type PushEverything struct {
 
 func (x *PushEverything) Reset() {
 	*x = PushEverything{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +2643,7 @@ func (x *PushEverything) String() string {
 func (*PushEverything) ProtoMessage() {}
 
 func (x *PushEverything) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[26]
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +2656,330 @@ func (x *PushEverything) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushEverything.ProtoReflect.Descriptor instead.
 func (*PushEverything) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
+}
+
+// A PushQueue has what a device shows, and what it is still owed. It has no texts: they are read when they are sent.
+type PushQueue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notices       []*PushNotice          `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"`                       // The one that has changed last comes last.
+	Turns         uint64                 `protobuf:"varint,2,opt,name=turns,proto3" json:"turns,omitempty"`                          // Counts their changes.
+	Unanswered    uint32                 `protobuf:"varint,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`                // Pushes since the device last connected.
+	Reminders     uint32                 `protobuf:"varint,4,opt,name=reminders,proto3" json:"reminders,omitempty"`                  // Since a provider last accepted one.
+	NotBefore     int64                  `protobuf:"varint,5,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // Nothing is sent until then, in Unix milliseconds.
+	EndsAt        int64                  `protobuf:"varint,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushQueue) Reset() {
+	*x = PushQueue{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushQueue) ProtoMessage() {}
+
+func (x *PushQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushQueue.ProtoReflect.Descriptor instead.
+func (*PushQueue) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *PushQueue) GetNotices() []*PushNotice {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+func (x *PushQueue) GetTurns() uint64 {
+	if x != nil {
+		return x.Turns
+	}
+	return 0
+}
+
+func (x *PushQueue) GetUnanswered() uint32 {
+	if x != nil {
+		return x.Unanswered
+	}
+	return 0
+}
+
+func (x *PushQueue) GetReminders() uint32 {
+	if x != nil {
+		return x.Reminders
+	}
+	return 0
+}
+
+func (x *PushQueue) GetNotBefore() int64 {
+	if x != nil {
+		return x.NotBefore
+	}
+	return 0
+}
+
+func (x *PushQueue) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+// A PushNotice is the state of one tag on one device. For a post, times of its PostNotice stand for the seqs.
+type PushNotice struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Post           uint64                 `protobuf:"varint,2,opt,name=post,proto3" json:"post,omitempty"`
+	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                 // Messages up to this seq are settled.
+	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`             // Later ones were not looked at yet.
+	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                 // Seq of the message that the device was sent last; 0: none.
+	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                   // Of its last change.
+	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"` // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
+	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                   // It waits, because the person seems to be there.
+	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                 // An attempt has no known end, so the device may show a later message than `shown`.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PushNotice) Reset() {
+	*x = PushNotice{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushNotice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushNotice) ProtoMessage() {}
+
+func (x *PushNotice) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushNotice.ProtoReflect.Descriptor instead.
+func (*PushNotice) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *PushNotice) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *PushNotice) GetPost() uint64 {
+	if x != nil {
+		return x.Post
+	}
+	return 0
+}
+
+func (x *PushNotice) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *PushNotice) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *PushNotice) GetShown() uint64 {
+	if x != nil {
+		return x.Shown
+	}
+	return 0
+}
+
+func (x *PushNotice) GetTurn() uint64 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *PushNotice) GetOwedAt() int64 {
+	if x != nil {
+		return x.OwedAt
+	}
+	return 0
+}
+
+func (x *PushNotice) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
+}
+
+func (x *PushNotice) GetTried() bool {
+	if x != nil {
+		return x.Tried
+	}
+	return false
+}
+
+// PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
+type PushRecalled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"`
+	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushRecalled) Reset() {
+	*x = PushRecalled{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushRecalled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushRecalled) ProtoMessage() {}
+
+func (x *PushRecalled) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushRecalled.ProtoReflect.Descriptor instead.
+func (*PushRecalled) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *PushRecalled) GetMembers() []uint32 {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *PushRecalled) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+type PushPeekResponse_Message struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"` // The caller.
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`          // Its beginning.
+	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`      // For a message without a text: "Picture".
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushPeekResponse_Message) Reset() {
+	*x = PushPeekResponse_Message{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushPeekResponse_Message) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushPeekResponse_Message) ProtoMessage() {}
+
+func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushPeekResponse_Message.ProtoReflect.Descriptor instead.
+func (*PushPeekResponse_Message) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37, 0}
+}
+
+func (x *PushPeekResponse_Message) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PushPeekResponse_Message) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *PushPeekResponse_Message) GetMentions() bool {
+	if x != nil {
+		return x.Mentions
+	}
+	return false
+}
+
+func (x *PushPeekResponse_Message) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *PushPeekResponse_Message) GetPhrase() string {
+	if x != nil {
+		return x.Phrase
+	}
+	return ""
 }
 
 var File_actors_feature_push_push_proto protoreflect.FileDescriptor
@@ -1602,10 +3052,94 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x14LosePushTokenRequest\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\x04R\x06holder\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\"\x17\n" +
-	"\x15LosePushTokenResponse\"\x1a\n" +
+	"\x15LosePushTokenResponse\"T\n" +
+	"\bPushNews\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\x12\x18\n" +
+	"\adeleted\x18\x03 \x01(\bR\adeleted\"~\n" +
+	"\x14PushReceiversRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12%\n" +
+	"\x04news\x18\x02 \x01(\v2\x11.kith.v1.PushNewsR\x04news\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\"J\n" +
+	"\x15PushReceiversResponse\x12\x19\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\"`\n" +
+	"\x0eOwePushRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12%\n" +
+	"\x04news\x18\x02 \x01(\v2\x11.kith.v1.PushNewsR\x04news\"P\n" +
+	"\x0fOwePushResponse\x12%\n" +
+	"\x03due\x18\x01 \x03(\v2\x13.kith.v1.PushTargetR\x03due\x12\x16\n" +
+	"\x06slowed\x18\x02 \x01(\rR\x06slowed\"~\n" +
+	"\n" +
+	"PushTarget\x12\x1b\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x129\n" +
+	"\bprovider\x18\x02 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x18\n" +
+	"\aservice\x18\x03 \x01(\tR\aservice\"$\n" +
+	"\x0eDuePushRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"Q\n" +
+	"\x0fDuePushResponse\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
+	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"1\n" +
+	"\x12ComposePushRequest\x12\x1b\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\xbb\x02\n" +
+	"\x13ComposePushResponse\x12+\n" +
+	"\x06notice\x18\x01 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12=\n" +
+	"\fnotification\x18\x02 \x01(\v2\x19.kith.v1.PushNotificationR\fnotification\x12\x16\n" +
+	"\x06phrase\x18\x03 \x01(\tR\x06phrase\x12\x1a\n" +
+	"\blanguage\x18\x04 \x01(\tR\blanguage\x12.\n" +
+	"\aaddress\x18\x05 \x01(\v2\x14.kith.v1.PushAddressR\aaddress\x12\x1d\n" +
+	"\n" +
+	"token_turn\x18\x06 \x01(\x04R\ttokenTurn\x12!\n" +
+	"\fcollapse_key\x18\a \x01(\tR\vcollapseKey\x12\x12\n" +
+	"\x04tags\x18\b \x01(\rR\x04tags\"\xd1\x02\n" +
+	"\x11SettlePushRequest\x12\x1b\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
+	"\n" +
+	"token_turn\x18\x03 \x01(\x04R\ttokenTurn\x12<\n" +
+	"\aoutcome\x18\x04 \x01(\x0e2\".kith.v1.SettlePushRequest.OutcomeR\aoutcome\x12\x10\n" +
+	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12.\n" +
+	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"S\n" +
+	"\aOutcome\x12\x17\n" +
+	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05SHOWN\x10\x01\x12\x0e\n" +
+	"\n" +
+	"TAKEN_BACK\x10\x02\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x03\x12\b\n" +
+	"\x04DEAD\x10\x04\"(\n" +
+	"\x12SettlePushResponse\x12\x12\n" +
+	"\x04more\x18\x01 \x01(\bR\x04more\"0\n" +
+	"\x11RemindPushRequest\x12\x1b\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x14\n" +
+	"\x12RemindPushResponse\"*\n" +
+	"\x14PushReachableRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"0\n" +
+	"\x15PushReachableResponse\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x80\x01\n" +
+	"\x0fPushPeekRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xe7\x02\n" +
+	"\x10PushPeekResponse\x12.\n" +
+	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
+	"\apage_of\x18\x03 \x01(\tR\x06pageOf\x12\x1a\n" +
+	"\bdiscreet\x18\x04 \x01(\bR\bdiscreet\x12\x12\n" +
+	"\x04read\x18\x05 \x01(\x04R\x04read\x12=\n" +
+	"\bmessages\x18\x06 \x03(\v2!.kith.v1.PushPeekResponse.MessageR\bmessages\x12\x12\n" +
+	"\x04gone\x18\a \x03(\x04R\x04gone\x1as\n" +
+	"\aMessage\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
+	"\bmentions\x18\x03 \x01(\bR\bmentions\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
+	"\x06phrase\x18\x05 \x01(\tR\x06phrase\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\xb1\x03\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
+	"\aPushDue:\v\x92\xb5\x18\a\b\xa2\x05\x10\x02\x18\x01\"\xb1\x03\n" +
 	"\fPushSettings\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12;\n" +
 	"\vmuted_types\x18\x02 \x03(\x0e2\x1a.kith.v1.Conversation.TypeR\n" +
@@ -1637,7 +3171,31 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at:z\x9a\xb5\x18v\b\x9a\x03\x1aMto end the notifications of an account when another one is used on its device0\x01@\x01X\x01b\x0fpush_token_lifej\auser_idr\x02at\"c\n" +
-	"\x0ePushEverything:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x012\xcb\x06\n" +
+	"\x0ePushEverything:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x9e\x02\n" +
+	"\tPushQueue\x12-\n" +
+	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PushNoticeR\anotices\x12\x14\n" +
+	"\x05turns\x18\x02 \x01(\x04R\x05turns\x12\x1e\n" +
+	"\n" +
+	"unanswered\x18\x03 \x01(\rR\n" +
+	"unanswered\x12\x1c\n" +
+	"\treminders\x18\x04 \x01(\rR\treminders\x12\x1d\n" +
+	"\n" +
+	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
+	"\aends_at\x18\x06 \x01(\x03R\x06endsAt:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xe6\x01\n" +
+	"\n" +
+	"PushNotice\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04post\x18\x02 \x01(\x04R\x04post\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x18\n" +
+	"\athrough\x18\x04 \x01(\x04R\athrough\x12\x14\n" +
+	"\x05shown\x18\x05 \x01(\x04R\x05shown\x12\x12\n" +
+	"\x04turn\x18\x06 \x01(\x04R\x04turn\x12\x17\n" +
+	"\aowed_at\x18\a \x01(\x03R\x06owedAt\x12\x12\n" +
+	"\x04held\x18\b \x01(\bR\x04held\x12\x14\n" +
+	"\x05tried\x18\t \x01(\bR\x05tried\"\x97\x01\n" +
+	"\fPushRecalled\x12\x18\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\x83\f\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
@@ -1649,7 +3207,15 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\rSetEverything\x12!.kith.v1.SetPushEverythingRequest\x1a\".kith.v1.SetPushEverythingResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12t\n" +
 	"\rGetEverything\x12!.kith.v1.GetPushEverythingRequest\x1a\".kith.v1.GetPushEverythingResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12S\n" +
 	"\x04Hold\x12\x1d.kith.v1.HoldPushTokenRequest\x1a\x1e.kith.v1.HoldPushTokenResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\x04Lose\x12\x1d.kith.v1.LosePushTokenRequest\x1a\x1e.kith.v1.LosePushTokenResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Lose\x12\x1d.kith.v1.LosePushTokenRequest\x1a\x1e.kith.v1.LosePushTokenResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12j\n" +
+	"\tReceivers\x12\x1d.kith.v1.PushReceiversRequest\x1a\x1e.kith.v1.PushReceiversResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12F\n" +
+	"\x03Owe\x12\x17.kith.v1.OwePushRequest\x1a\x18.kith.v1.OwePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12M\n" +
+	"\x03Due\x12\x17.kith.v1.DuePushRequest\x1a\x18.kith.v1.DuePushResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12O\n" +
+	"\x06Settle\x12\x1a.kith.v1.SettlePushRequest\x1a\x1b.kith.v1.SettlePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x06Remind\x12\x1a.kith.v1.RemindPushRequest\x1a\x1b.kith.v1.RemindPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
+	"\tReachable\x12\x1d.kith.v1.PushReachableRequest\x1a\x1e.kith.v1.PushReachableResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
+	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_push_push_proto_rawDescOnce sync.Once
@@ -1663,73 +3229,126 @@ func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
 	return file_actors_feature_push_push_proto_rawDescData
 }
 
-var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_actors_feature_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),         // 0: kith.v1.PushAddress.Provider
-	(PushSettings_Preview)(0),         // 1: kith.v1.PushSettings.Preview
-	(*PushNotification)(nil),          // 2: kith.v1.PushNotification
-	(*PushAddress)(nil),               // 3: kith.v1.PushAddress
-	(*GetPushRequest)(nil),            // 4: kith.v1.GetPushRequest
-	(*GetPushResponse)(nil),           // 5: kith.v1.GetPushResponse
-	(*RegisterPushRequest)(nil),       // 6: kith.v1.RegisterPushRequest
-	(*RegisterPushResponse)(nil),      // 7: kith.v1.RegisterPushResponse
-	(*UnregisterPushRequest)(nil),     // 8: kith.v1.UnregisterPushRequest
-	(*UnregisterPushResponse)(nil),    // 9: kith.v1.UnregisterPushResponse
-	(*SetPushSettingsRequest)(nil),    // 10: kith.v1.SetPushSettingsRequest
-	(*SetPushSettingsResponse)(nil),   // 11: kith.v1.SetPushSettingsResponse
-	(*SetForegroundRequest)(nil),      // 12: kith.v1.SetForegroundRequest
-	(*SetForegroundResponse)(nil),     // 13: kith.v1.SetForegroundResponse
-	(*SetPushEverythingRequest)(nil),  // 14: kith.v1.SetPushEverythingRequest
-	(*SetPushEverythingResponse)(nil), // 15: kith.v1.SetPushEverythingResponse
-	(*GetPushEverythingRequest)(nil),  // 16: kith.v1.GetPushEverythingRequest
-	(*GetPushEverythingResponse)(nil), // 17: kith.v1.GetPushEverythingResponse
-	(*HoldPushTokenRequest)(nil),      // 18: kith.v1.HoldPushTokenRequest
-	(*HoldPushTokenResponse)(nil),     // 19: kith.v1.HoldPushTokenResponse
-	(*LosePushTokenRequest)(nil),      // 20: kith.v1.LosePushTokenRequest
-	(*LosePushTokenResponse)(nil),     // 21: kith.v1.LosePushTokenResponse
-	(*PushChanged)(nil),               // 22: kith.v1.PushChanged
-	(*PushRegistered)(nil),            // 23: kith.v1.PushRegistered
-	(*PushSettings)(nil),              // 24: kith.v1.PushSettings
-	(*PushToken)(nil),                 // 25: kith.v1.PushToken
-	(*PushAttention)(nil),             // 26: kith.v1.PushAttention
-	(*PushHolder)(nil),                // 27: kith.v1.PushHolder
-	(*PushEverything)(nil),            // 28: kith.v1.PushEverything
-	(Conversation_Type)(0),            // 29: kith.v1.Conversation.Type
+	(SettlePushRequest_Outcome)(0),    // 1: kith.v1.SettlePushRequest.Outcome
+	(PushSettings_Preview)(0),         // 2: kith.v1.PushSettings.Preview
+	(*PushNotification)(nil),          // 3: kith.v1.PushNotification
+	(*PushAddress)(nil),               // 4: kith.v1.PushAddress
+	(*GetPushRequest)(nil),            // 5: kith.v1.GetPushRequest
+	(*GetPushResponse)(nil),           // 6: kith.v1.GetPushResponse
+	(*RegisterPushRequest)(nil),       // 7: kith.v1.RegisterPushRequest
+	(*RegisterPushResponse)(nil),      // 8: kith.v1.RegisterPushResponse
+	(*UnregisterPushRequest)(nil),     // 9: kith.v1.UnregisterPushRequest
+	(*UnregisterPushResponse)(nil),    // 10: kith.v1.UnregisterPushResponse
+	(*SetPushSettingsRequest)(nil),    // 11: kith.v1.SetPushSettingsRequest
+	(*SetPushSettingsResponse)(nil),   // 12: kith.v1.SetPushSettingsResponse
+	(*SetForegroundRequest)(nil),      // 13: kith.v1.SetForegroundRequest
+	(*SetForegroundResponse)(nil),     // 14: kith.v1.SetForegroundResponse
+	(*SetPushEverythingRequest)(nil),  // 15: kith.v1.SetPushEverythingRequest
+	(*SetPushEverythingResponse)(nil), // 16: kith.v1.SetPushEverythingResponse
+	(*GetPushEverythingRequest)(nil),  // 17: kith.v1.GetPushEverythingRequest
+	(*GetPushEverythingResponse)(nil), // 18: kith.v1.GetPushEverythingResponse
+	(*HoldPushTokenRequest)(nil),      // 19: kith.v1.HoldPushTokenRequest
+	(*HoldPushTokenResponse)(nil),     // 20: kith.v1.HoldPushTokenResponse
+	(*LosePushTokenRequest)(nil),      // 21: kith.v1.LosePushTokenRequest
+	(*LosePushTokenResponse)(nil),     // 22: kith.v1.LosePushTokenResponse
+	(*PushNews)(nil),                  // 23: kith.v1.PushNews
+	(*PushReceiversRequest)(nil),      // 24: kith.v1.PushReceiversRequest
+	(*PushReceiversResponse)(nil),     // 25: kith.v1.PushReceiversResponse
+	(*OwePushRequest)(nil),            // 26: kith.v1.OwePushRequest
+	(*OwePushResponse)(nil),           // 27: kith.v1.OwePushResponse
+	(*PushTarget)(nil),                // 28: kith.v1.PushTarget
+	(*DuePushRequest)(nil),            // 29: kith.v1.DuePushRequest
+	(*DuePushResponse)(nil),           // 30: kith.v1.DuePushResponse
+	(*ComposePushRequest)(nil),        // 31: kith.v1.ComposePushRequest
+	(*ComposePushResponse)(nil),       // 32: kith.v1.ComposePushResponse
+	(*SettlePushRequest)(nil),         // 33: kith.v1.SettlePushRequest
+	(*SettlePushResponse)(nil),        // 34: kith.v1.SettlePushResponse
+	(*RemindPushRequest)(nil),         // 35: kith.v1.RemindPushRequest
+	(*RemindPushResponse)(nil),        // 36: kith.v1.RemindPushResponse
+	(*PushReachableRequest)(nil),      // 37: kith.v1.PushReachableRequest
+	(*PushReachableResponse)(nil),     // 38: kith.v1.PushReachableResponse
+	(*PushPeekRequest)(nil),           // 39: kith.v1.PushPeekRequest
+	(*PushPeekResponse)(nil),          // 40: kith.v1.PushPeekResponse
+	(*PushChanged)(nil),               // 41: kith.v1.PushChanged
+	(*PushRegistered)(nil),            // 42: kith.v1.PushRegistered
+	(*PushDue)(nil),                   // 43: kith.v1.PushDue
+	(*PushSettings)(nil),              // 44: kith.v1.PushSettings
+	(*PushToken)(nil),                 // 45: kith.v1.PushToken
+	(*PushAttention)(nil),             // 46: kith.v1.PushAttention
+	(*PushHolder)(nil),                // 47: kith.v1.PushHolder
+	(*PushEverything)(nil),            // 48: kith.v1.PushEverything
+	(*PushQueue)(nil),                 // 49: kith.v1.PushQueue
+	(*PushNotice)(nil),                // 50: kith.v1.PushNotice
+	(*PushRecalled)(nil),              // 51: kith.v1.PushRecalled
+	(*PushPeekResponse_Message)(nil),  // 52: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),            // 53: kith.v1.Conversation.Type
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
 	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
-	24, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
+	44, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
 	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
-	3,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
-	24, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
-	29, // 6: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
-	1,  // 7: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	0,  // 8: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	4,  // 9: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	6,  // 10: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	8,  // 11: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	10, // 12: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	12, // 13: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	14, // 14: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
-	16, // 15: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
-	18, // 16: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
-	20, // 17: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
-	5,  // 18: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	7,  // 19: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	9,  // 20: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	11, // 21: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	13, // 22: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	15, // 23: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	17, // 24: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	19, // 25: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	21, // 26: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
-	18, // [18:27] is the sub-list for method output_type
-	9,  // [9:18] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	4,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
+	44, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
+	23, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushNews
+	23, // 7: kith.v1.OwePushRequest.news:type_name -> kith.v1.PushNews
+	28, // 8: kith.v1.OwePushResponse.due:type_name -> kith.v1.PushTarget
+	0,  // 9: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
+	28, // 10: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
+	50, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
+	3,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
+	4,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
+	50, // 14: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
+	1,  // 15: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
+	53, // 16: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	52, // 17: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	53, // 18: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	2,  // 19: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
+	0,  // 20: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	50, // 21: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	5,  // 22: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	7,  // 23: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	9,  // 24: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	11, // 25: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	13, // 26: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	15, // 27: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
+	17, // 28: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
+	19, // 29: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
+	21, // 30: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
+	24, // 31: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	26, // 32: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
+	29, // 33: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	31, // 34: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	33, // 35: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
+	35, // 36: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	37, // 37: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	39, // 38: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	6,  // 39: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	8,  // 40: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	10, // 41: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	12, // 42: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	14, // 43: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	16, // 44: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
+	18, // 45: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
+	20, // 46: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
+	22, // 47: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	25, // 48: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	27, // 49: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	30, // 50: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	32, // 51: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	34, // 52: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	36, // 53: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	38, // 54: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	40, // 55: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	39, // [39:56] is the sub-list for method output_type
+	22, // [22:39] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }
@@ -1744,8 +3363,8 @@ func file_actors_feature_push_push_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   27,
+			NumEnums:      3,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

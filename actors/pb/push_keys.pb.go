@@ -47,3 +47,22 @@ func (PushEverythingKey) TakeFrom(b Key) (k PushEverythingKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
+
+// PushQueueKey is the key of a row of PushQueue.
+type PushQueueKey struct {
+	Device string
+}
+
+// Row says which rows have such keys.
+func (PushQueueKey) Row() *PushQueue { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k PushQueueKey) AppendTo(b Key) Key {
+	return b.Str(k.Device)
+}
+
+// TakeFrom splits off a leading key.
+func (PushQueueKey) TakeFrom(b Key) (k PushQueueKey, rest Key) {
+	k.Device, b = b.TakeStr()
+	return k, b
+}

@@ -8,6 +8,9 @@ import (
 // Dialogs has a user's rows about their conversations. Only the feature dialogs writes them.
 var Dialogs = entity.TableBy[pb.DialogKey]()
 
+// PostNotices has the posts at which somebody has answered or mentioned the user. Only the feature comments writes them.
+var PostNotices = entity.TableBy[pb.PostNoticeKey]()
+
 // follows yields the conversations that the user is in.
 func follows(v *entity.View, yield func(entity.Follow) bool) {
 	for key, d := range Dialogs.Scan(v, nil) {

@@ -20,6 +20,7 @@ import (
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
+	"kith/gateway/push"
 	"kith/gateway/signin"
 )
 
@@ -202,6 +203,8 @@ type Tenant struct {
 	Webhook outbound.Webhook `koanf:"webhook"`
 	// Scanner looks at each file before others can fetch it. Default: none.
 	Scanner files.Scanner `koanf:"scanner"`
+	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
+	Push push.Config `koanf:"push"`
 }
 
 // KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.

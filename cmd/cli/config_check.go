@@ -157,6 +157,7 @@ func (c Config) checkTenants(k *checker) {
 		t.checkAccounts(k, key)
 		k.lines(key+".webhook.", t.Webhook.Validate())
 		k.lines(key+".scanner.", t.Scanner.Validate())
+		k.lines(key+".push.", t.Push.Validate())
 	}
 }
 

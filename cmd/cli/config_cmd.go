@@ -188,6 +188,9 @@ func (c Config) readFiles() error {
 			}
 		}
 		known[name] = keys
+		if err := c.Tenants[name].Push.CheckFiles(); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.push.%w", name, err))
+		}
 		if _, err := signin.ReadNetworkMaps(c.Tenants[name].SignIn.NetworkMaps); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.sign_in.network_maps: %w", name, err))
 		}

@@ -13,6 +13,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/files"
 	"kith/gateway/outbound"
+	"kith/gateway/push"
 	"kith/gateway/socket"
 	"kith/storage/objects"
 )
@@ -131,7 +132,7 @@ func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 
 // followers returns all followers of the journal, by name.
 func (n *node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{outbound.Follower: n.outbound}
+	all := map[string]host.Follower{outbound.Follower: n.outbound, push.Follower: n.push}
 	for name, f := range n.depot.Followers() {
 		all[name] = f
 	}

@@ -31,6 +31,7 @@ import (
 	"kith/gateway/limit"
 	"kith/gateway/monitor"
 	"kith/gateway/outbound"
+	"kith/gateway/push"
 	"kith/gateway/session"
 	"kith/gateway/signin"
 	"kith/gateway/socket"
@@ -63,6 +64,7 @@ type node struct {
 	metrics   *prometheus.Registry
 	requests  *limit.Requests // the budgets of users, over HTTP and WebSocket together
 	outbound  *outbound.Worker
+	push      *push.Worker
 	backups   string     // their folder
 	backingUp sync.Mutex // held while a backup is made
 	checking  sync.Mutex // held while the files are checked
@@ -135,7 +137,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	n.backups, err = config.backupDir()
-	if err = errors.Join(err, n.openDepot(registry), n.openIndex()); err != nil {
+	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry)); err != nil {
 		return nil, err
 	}
 	n.purger = newPurger(config, n.db, n.index, log)
@@ -159,9 +161,15 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		n.depot.Stop()
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
+	n.resume(deliver)
+	return n, nil
+}
+
+// resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
+func (n *node) resume(deliver func()) {
 	n.catchUp()
 	deliver()
-	return n, nil
+	n.push.Serve(n.host)
 }
 
 // catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
@@ -427,6 +435,7 @@ func (n *node) stop(ctx context.Context) error {
 	sockets := make(chan error, 1)
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
+	n.push.Stop(ctx)
 	n.outbound.Stop(ctx) // Before the host, which stores the results of its attempts.
 	n.background.Wait()
 	return errors.Join(
@@ -483,7 +492,7 @@ func (c Config) otherFiles() (n int) {
 			n += t.SignIn.Connections()
 		}
 	}
-	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
 // policies returns the policy of each tenant, with its terms and its map, and its webhook.
@@ -500,6 +509,7 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 			}
 		}
 		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
+		t.Policy.Push = t.Push.Offer()
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

@@ -177,18 +177,9 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	if err != nil {
 		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
 	}
-	now := e.now()
-	var signatures []string
-	for _, s := range e.signers {
-		signature, err := s.Sign(id, now, body)
-		if err != nil {
-			return unread, 0, fmt.Errorf("sign the delivery: %w", err)
-		}
-		signatures = append(signatures, signature)
+	if err := sign(req.Header, e.signers, id, e.now(), body); err != nil {
+		return unread, 0, err
 	}
-	req.Header.Set(signer.HeaderWebhookID, id)
-	req.Header.Set(signer.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
-	req.Header.Set(signer.HeaderWebhookSignature, strings.Join(signatures, " "))
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", e.agent)
 	resp, err := e.transport.RoundTrip(req)
@@ -202,6 +193,22 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	_ = resp.Body.Close()
 	how, err = judge(resp.StatusCode)
 	return how, resp.StatusCode, err
+}
+
+// sign adds the headers of Standard Webhooks.
+func sign(h http.Header, signers []*signer.Webhook, id string, now time.Time, body []byte) error {
+	var signatures []string
+	for _, s := range signers {
+		signature, err := s.Sign(id, now, body)
+		if err != nil {
+			return fmt.Errorf("sign the delivery: %w", err)
+		}
+		signatures = append(signatures, signature)
+	}
+	h.Set(signer.HeaderWebhookID, id)
+	h.Set(signer.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
+	h.Set(signer.HeaderWebhookSignature, strings.Join(signatures, " "))
+	return nil
 }
 
 // judge returns the outcome for a status.

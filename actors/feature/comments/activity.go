@@ -24,8 +24,6 @@ const (
 	authorPace = 5 * time.Second
 )
 
-var notices = entity.TableBy[pb.PostNoticeKey]()
-
 // mentionedIn returns the first people whom a message mentions, without the caller.
 func mentionedIn(tx *entity.Tx, sent *pb.MessageSent) []string {
 	all := slices.DeleteFunc(conversation.Mentioned(sent), func(id string) bool { return id == tx.Caller().User })
@@ -87,14 +85,14 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	}
 	key := pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}
 	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Why: req.Why, At: tx.Now().UnixMilli(), Unread: true}
-	old, _ := notices.Get(tx, key)
+	old, _ := user.PostNotices.Get(tx, key)
 	if old.GetUnread() {
 		row.Why = max(row.Why, old.Why) // A mention says more than a comment.
 	}
-	notices.Put(tx, key, row)
+	user.PostNotices.Put(tx, key, row)
 	if !old.GetUnread() {
-		for _, oldest := range user.Beyond(notices.Scan(tx, nil), maxNotices) {
-			notices.Delete(tx, oldest)
+		for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
+			user.PostNotices.Delete(tx, oldest)
 		}
 		emitUnread(tx)
 	}
@@ -103,7 +101,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 
 func emitUnread(tx *entity.Tx) {
 	event := &pb.ActivityChanged{}
-	for _, row := range notices.Scan(tx, nil) {
+	for _, row := range user.PostNotices.Scan(tx, nil) {
 		if row.Unread {
 			event.Unread++
 		}
@@ -115,7 +113,7 @@ func activity(v *entity.View, _ *pb.ActivityRequest) (*pb.ActivityResponse, erro
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	return &pb.ActivityResponse{Notices: user.LatestFirst(notices.Scan(v, nil))}, nil
+	return &pb.ActivityResponse{Notices: user.LatestFirst(user.PostNotices.Scan(v, nil))}, nil
 }
 
 func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivitySeenResponse, error) {
@@ -123,11 +121,11 @@ func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivityS
 		return nil, err
 	}
 	marked := false
-	for key, row := range notices.Scan(tx, nil) {
+	for key, row := range user.PostNotices.Scan(tx, nil) {
 		if row.Unread && (req.ConversationId == 0 || key == pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}) {
 			row = row.CloneVT()
 			row.Unread, marked = false, true
-			notices.Put(tx, key, row)
+			user.PostNotices.Put(tx, key, row)
 		}
 	}
 	if marked {

@@ -1,13 +1,21 @@
 // Package push decides who is notified of what, on which devices and in which words. gateway/push
 // sends the notifications.
 //
-// tokens.go keeps the addresses of devices, and settings.go what people have chosen.
+// Sending a message does nothing for push. Some seconds later the gateway asks the conversation who may be concerned
+// (conversations.go), and lets each of them note what their devices are owed (queue.go). When a provider has room, the
+// receiver composes the notification from what they can read at that moment (compose.go), and the gateway tells them
+// how it has ended. Until then a timer reminds the gateway, so nothing is lost in a crash.
+//
+// tokens.go keeps the addresses of devices, settings.go what people have chosen, and attention.go whether they are there.
 package push
 
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
+	"kith/actors/pb"
 )
 
 // Feature is push notifications.
@@ -25,6 +33,27 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(signedOut),
 	entity.After(forgotten),
 	entity.After(withdrawn),
+
+	entity.Query(receivers),
+	entity.Query(reachable),
+	entity.Query(peek),
+	entity.After(revoked),
+	entity.After(expired),
+
+	entity.Command(owe),
+	entity.Query(due),
+	entity.Query(compose),
+	entity.Command(settle),
+	entity.Command(remind),
+	entity.After(activityChanged),
+	entity.After(left),
+	entity.Before(connecting),
+	entity.Before(presenceChanging),
+
+	entity.FollowedBy(entity.Follower{
+		Name: "push", From: &pb.PushRegistered{}, Together: true,
+		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PushDue{}},
+	}),
 }}
 
 const day = 24 * time.Hour

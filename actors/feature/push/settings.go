@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"encoding/base64"
 	"slices"
 	"time"
@@ -15,16 +16,10 @@ import (
 
 var (
 	settings   = entity.OneRow[pb.PushSettings]()
-	attention  = entity.OneRow[pb.PushAttention]()
 	everything = entity.TableBy[pb.PushEverythingKey]()
 )
 
-const (
-	minutesPerDay = 24 * 60
-	// attentionLasts is how long a device counts as being in the foreground after it has said so. It is also the
-	// longest delay of a push if the device then loses its network unnoticed.
-	attentionLasts = time.Minute
-)
+const minutesPerDay = 24 * 60
 
 func get(v *entity.View, _ *pb.GetPushRequest) (*pb.GetPushResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
@@ -71,24 +66,25 @@ func validate(s *pb.PushSettings) error {
 	return nil
 }
 
-func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegroundResponse, error) {
-	if err := user.RequireSelf(tx); err != nil {
-		return nil, err
+// allows reports whether the user wants to be notified now in a conversation: of mentions, and of other messages.
+func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, others bool) {
+	s, _ := settings.Get(v)
+	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
+	if s.GetOff() || quiet(s, v.Now()) || dialog.GetSettings().GetHidden() {
+		return false, false
 	}
-	switch old, _ := attention.Get(tx); {
-	case req.Foreground && hasTokens(tx):
-		attention.Put(tx, &pb.PushAttention{Device: tx.Caller().Device, Until: tx.Now().Add(attentionLasts).UnixMilli()})
-	case old != nil && old.Device == tx.Caller().Device:
-		attention.Delete(tx)
-	}
-	return &pb.SetForegroundResponse{}, nil
+	others = dialog.GetSettings().GetMutedUntil() <= v.Now().UnixMilli() && !slices.Contains(s.GetMutedTypes(), is)
+	return others || !s.GetMuteMentions(), others
 }
 
-func hasTokens(v entity.Viewer) bool {
-	for range tokens.Scan(v, nil) {
-		return true
+// quiet reports whether a time is in the quiet hours.
+func quiet(s *pb.PushSettings, now time.Time) bool {
+	if s.GetQuietFrom() == s.GetQuietUntil() {
+		return false
 	}
-	return false
+	hour, minute, _ := now.In(cmp.Or(entity.Zone(s.TimeZone), time.UTC)).Clock()
+	since := func(m uint32) uint32 { return (m + minutesPerDay - s.QuietFrom) % minutesPerDay }
+	return since(uint32(hour*60+minute)) < since(s.QuietUntil)
 }
 
 func setEverything(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPushEverythingResponse, error) {

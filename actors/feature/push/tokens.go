@@ -138,6 +138,19 @@ func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
 }
 
+// open returns nil if the row is damaged.
+func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
+	box, address := boxOf(v, device), &pb.PushAddress{}
+	if len(sealed) < box.NonceSize() {
+		return nil
+	}
+	plain, err := box.Open(nil, sealed[:box.NonceSize()], sealed[box.NonceSize():], nil)
+	if err != nil || address.UnmarshalVT(plain) != nil {
+		return nil
+	}
+	return address
+}
+
 func boxOf(v entity.Viewer, device string) cipher.AEAD {
 	block, err := aes.NewCipher(v.Seal("push token", v.Self().String(), device))
 	if err != nil {
@@ -224,6 +237,7 @@ func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 
 func release(tx *entity.Tx, key pb.PushTokenKey, row *pb.PushToken) {
 	tokens.Delete(tx, key)
+	dropQueue(tx, key.Device)
 	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn, Ended: true})
 }
 
@@ -231,4 +245,11 @@ func tellHolder(tx *entity.Tx, key pb.PushTokenKey, req *pb.HoldPushTokenRequest
 	account, _ := user.Accounts.Get(tx)
 	req.UserId = account.GetUserId()
 	tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: key.Holder.Kind, ID: key.Holder.Number}, req)
+}
+
+func hasTokens(v entity.Viewer) bool {
+	for range tokens.Scan(v, nil) {
+		return true
+	}
+	return false
 }

@@ -9,9 +9,6 @@ import (
 	"kith/actors/user"
 )
 
-// mentions lists the members whom each message mentions.
-var mentions = entity.TableBy[pb.MentionsKey]()
-
 // mentionType is the type of a text entity that mentions a user.
 const mentionType = "mention"
 
@@ -34,7 +31,7 @@ func mention(tx *entity.Tx, sent *pb.MessageSent) error {
 	var numbers []uint32
 	for i, m := range members {
 		numbers = append(numbers, m.Number)
-		if conversation.Of(tx).GetLarge() && i < maxMentionNotices.Of(tx) {
+		if conversation.Of(tx).GetLarge() && i < conversation.MaxMentionNotices.Of(tx) {
 			told := &pb.DialogMentionRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId}
 			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), told)
 		}
@@ -60,7 +57,7 @@ func mentionEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 }
 
 func mentionsExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	mentions.DeleteRange(tx, pb.MentionsKey{Seq: gone.From}, pb.MentionsKey{Seq: gone.Through + 1})
+	conversation.Mentions.DeleteRange(tx, pb.MentionsKey{Seq: gone.From}, pb.MentionsKey{Seq: gone.Through + 1})
 	return nil
 }
 
@@ -78,7 +75,7 @@ func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Membe
 // setMentions replaces the list of members whom a message mentions.
 func setMentions(tx *entity.Tx, seq uint64, members []uint32) {
 	key := pb.MentionsKey{Seq: seq}
-	old, had := mentions.Get(tx, key)
+	old, had := conversation.Mentions.Get(tx, key)
 	if !had && len(members) == 0 {
 		return
 	}
@@ -94,8 +91,8 @@ func setMentions(tx *entity.Tx, seq uint64, members []uint32) {
 		}
 	}
 	if len(members) == 0 {
-		mentions.Delete(tx, key)
+		conversation.Mentions.Delete(tx, key)
 		return
 	}
-	mentions.Put(tx, key, &pb.Mentions{Members: members})
+	conversation.Mentions.Put(tx, key, &pb.Mentions{Members: members})
 }

@@ -41,11 +41,8 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 	entity.Query(state),
 }}
 
-// The upper limits of these settings limit the notifications for one message, and the rows
-// that one reply reads.
+// The upper limits of these settings limit the rows that one reply reads.
 var (
-	maxMentionNotices = entity.NewCount("max_mention_notices", 5, entity.Setting[int]{Unit: "people", Least: 0, Most: 100,
-		About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
 	maxReadersGroup = entity.NewCount("max_readers_group", 100, entity.Setting[int]{Unit: "members", Least: 0, Most: 500,
 		In:    map[string]int{"easemob": 200},
 		About: "is the largest number of members in a group in which the author of a message can see who has read it. 100, as in Telegram; 200 for easemob."})

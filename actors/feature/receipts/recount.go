@@ -24,7 +24,7 @@ func recount(v *entity.View, report func(sentence string)) {
 				m.Number, unread, mentions, gotUnread, gotMentions))
 		}
 	}
-	for key := range mentions.Scan(v, nil) {
+	for key := range conversation.Mentions.Scan(v, nil) {
 		if !conversation.Stands(v, key.Seq) {
 			report(fmt.Sprintf("there are mentions of message %d, which does not exist", key.Seq))
 		}
@@ -53,7 +53,7 @@ func readLog(v *entity.View) *wholeLog {
 			return true
 		}
 		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)
-		if row, found := mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); found {
+		if row, found := conversation.Mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); found {
 			for _, number := range row.Members {
 				log.mentions[number] = append(log.mentions[number], e.Ordinal())
 			}

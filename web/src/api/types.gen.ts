@@ -656,7 +656,8 @@ export interface Methods {
    *
    * For a minute after `foreground: true`, pushes to all their devices are held back. The next call drops them, because
    * the person was there. If none comes, or the person goes offline, they are sent. Each call also takes back the
-   * notifications of messages that the person has read meanwhile.
+   * notifications of messages that the person has read meanwhile from their other devices, except from browsers, which
+   * punish a push that shows nothing. An app removes those of its own device itself.
    */
   'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
   /**
@@ -1077,6 +1078,7 @@ export interface Events {
   ProfileChanged: ProfileChanged;
   PushChanged: PushChanged;
   PushRegistered: PushRegistered;
+  PushDue: PushDue;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
   RoomSaid: RoomSaid;
@@ -5464,6 +5466,9 @@ export type PushChanged = Record<string, never>;
 export interface PushRegistered {
   device_id?: string;
 }
+
+/** PushDue wakes the part of the server that sends notifications. Clients ignore it. */
+export type PushDue = Record<string, never>;
 
 export type PushSettingsPreview =
   /** The sender and the text. */

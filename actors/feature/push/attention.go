@@ -1,0 +1,123 @@
+package push
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var attention = entity.OneRow[pb.PushAttention]()
+
+// attentionLasts is how long a device counts as being in the foreground after it has said so. It is also the
+// longest delay of a push if the device then loses its network unnoticed.
+const attentionLasts = time.Minute
+
+// setForeground writes nothing for a user without tokens.
+func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegroundResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	all, me := devices(tx), tx.Caller().Device
+	old, _ := attention.Get(tx)
+	switch {
+	case req.Foreground && len(all) > 0:
+		attention.Put(tx, &pb.PushAttention{Device: me, Until: tx.Now().Add(attentionLasts).UnixMilli()})
+	case old != nil && old.Device == me:
+		attention.Delete(tx)
+	default:
+		return &pb.SetForegroundResponse{}, nil // Nobody was looking at this device.
+	}
+	seen := look(tx, shownLately(all))
+	change(tx, all, func(d device) bool {
+		before := d.CloneVT()
+		if d.id == me {
+			d.answered(tx)
+		}
+		for _, n := range slices.Clone(d.Notices) {
+			d.catchUp(tx, n, seen)
+		}
+		return !proto.Equal(d.PushQueue, before)
+	})
+	return &pb.SetForegroundResponse{}, nil
+}
+
+// shownLately returns the latest notices that devices show, without the messages that they are owed.
+func shownLately(all []device) (notices []*pb.PushNotice) {
+	for _, d := range all {
+		for _, n := range d.Notices {
+			if n.Shown != 0 {
+				notices = append(notices, &pb.PushNotice{ConversationId: n.ConversationId, Post: n.Post, Shown: n.Shown})
+			}
+		}
+	}
+	return notices[max(0, len(notices)-2*maxNotices):]
+}
+
+// catchUp drops a notification that was held while the person was there, and takes back one that they have read.
+func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
+	if n.Held {
+		d.finish(n)
+	}
+	sight, asked := seen[n.ConversationId]
+	switch {
+	case n.OwedAt != 0 || n.Shown == 0 || !asked:
+	case d.id == tx.Caller().Device && hasRead(tx, n, n.Shown, sight):
+		d.remove(n)
+	case decide(tx, d, n, sight).takeBack:
+		d.mark(tx, n, false)
+	}
+}
+
+// attends reports whether the person seems to be looking at the app.
+func attends(v entity.Viewer) bool { return attendsUntil(v).After(v.Now()) }
+
+// attendsUntil does not believe a time that a clock which was ahead has set.
+func attendsUntil(v entity.Viewer) time.Time {
+	row, _ := attention.Get(v)
+	if until := time.UnixMilli(row.GetUntil()); until.After(v.Now()) && until.Sub(v.Now()) <= attentionLasts {
+		return until
+	}
+	return v.Now()
+}
+
+// presenceChanging sends what was held when the user's last connection has ended without a word.
+func presenceChanging(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
+	if req.Online || !attention.Has(tx) {
+		return nil
+	}
+	attention.Delete(tx)
+	change(tx, devices(tx), func(d device) (changed bool) {
+		for _, n := range d.Notices {
+			changed, n.Held = changed || n.Held, false
+		}
+		return changed
+	})
+	return nil
+}
+
+// connecting notes that a device is alive.
+func connecting(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
+	if row, _ := queues.Get(tx, pb.PushQueueKey{Device: tx.Caller().Device}); row.GetUnanswered() == 0 {
+		return nil
+	}
+	if d, ok := deviceOf(tx, tx.Caller().Device); ok {
+		change(tx, []device{d}, func(d device) bool {
+			d.answered(tx)
+			return true
+		})
+	}
+	return nil
+}
+
+// answered ends the count of pushes that a device has not answered.
+func (d device) answered(v entity.Viewer) {
+	if d.slowed(v) {
+		d.NotBefore = 0
+	}
+	d.Unanswered = 0
+}

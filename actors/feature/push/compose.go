@@ -1,0 +1,191 @@
+package push
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Phrases are translated in policies/words.
+const (
+	newMessage     = "New message"
+	deletedMessage = "This message was deleted."
+)
+
+const (
+	// maxNameChars bounds a name in a notification.
+	maxNameChars = 64
+	// collapseKeyBytes makes a key of 16 characters. The Topic of Web Push can have 32.
+	collapseKeyBytes = 12
+)
+
+// sights has what the user sees of conversations, by their ids. It has nil for one that they are not in.
+type sights map[uint64]*pb.PushPeekResponse
+
+// look asks each conversation once for what some notices need.
+func look(v entity.Viewer, notices []*pb.PushNotice) sights {
+	var asks []*pb.PushPeekRequest
+	for _, n := range notices {
+		at := slices.IndexFunc(asks, func(a *pb.PushPeekRequest) bool { return a.ConversationId == n.ConversationId })
+		if at < 0 {
+			at, asks = len(asks), append(asks, &pb.PushPeekRequest{ConversationId: n.ConversationId})
+		}
+		ask := asks[at]
+		if n.Post == 0 && n.After < n.Through {
+			if ask.Through == 0 || n.After < ask.After {
+				ask.After = n.After
+			}
+			ask.Through = max(ask.Through, n.Through)
+		}
+		if seq := cmp.Or(n.Post, n.Shown); seq != 0 && !slices.Contains(ask.Shown, seq) {
+			ask.Shown = append(ask.Shown, seq)
+		}
+	}
+	seen := sights{}
+	for i, a := range entity.AskAll[*pb.PushPeekResponse](v, asks) {
+		seen[asks[i].ConversationId] = a.Reply
+	}
+	return seen
+}
+
+// A task is what has to be sent for a notice. The zero task is nothing.
+type task struct {
+	show     *pb.PushPeekResponse_Message
+	takeBack bool
+	read     bool // that is why it is taken back
+}
+
+// decide compares what a device was sent with what the user can read now.
+func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) task {
+	gone := seen == nil || slices.Contains(seen.Gone, cmp.Or(n.Post, n.Shown))
+	if m := choose(v, n, seen); m != nil {
+		return task{show: m}
+	}
+	switch {
+	case n.Shown == 0 && !n.Tried:
+		return task{}
+	case !gone && hasRead(v, n, cmp.Or(n.Shown, n.Through), seen) && (!n.Tried || hasRead(v, n, n.Through, seen)):
+		// Browsers end a subscription whose pushes often show nothing.
+		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH, read: true}
+	}
+	return task{takeBack: gone || n.Tried && n.After < n.Through}
+}
+
+// choose returns the latest message of a notice of which the user wants to be notified now, or nil.
+func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.PushPeekResponse_Message {
+	if seen == nil || n.After >= n.Through || len(user.Requirements(v)) > 0 {
+		return nil
+	}
+	if n.Post != 0 {
+		row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
+		if phrase := activityPhrase(v, row); phrase != "" && !slices.Contains(seen.Gone, n.Post) {
+			return &pb.PushPeekResponse_Message{Phrase: phrase}
+		}
+		return nil
+	}
+	mentions, others := allows(v, n.ConversationId, seen.Type)
+	for _, m := range seen.Messages {
+		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && (m.By == "" || !user.HasBlocked(v, v.Person(m.By))) {
+			return m
+		}
+	}
+	return nil
+}
+
+// activityPhrase says what has happened at a post, or nothing if the user is not to be notified of it.
+func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
+	switch mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD); {
+	case !row.GetUnread():
+	case mentions && row.Why == pb.PostNotice_MENTIONED:
+		return "You were mentioned"
+	case others && row.Why == pb.PostNotice_REPLIED:
+		return "New reply to your comment"
+	case others:
+		return "New comment on your post"
+	}
+	return ""
+}
+
+// hasRead reports whether the user has read a notice's message, or has looked at its post.
+func hasRead(v entity.Viewer, n *pb.PushNotice, seq uint64, seen *pb.PushPeekResponse) bool {
+	if n.Post == 0 {
+		return seen.GetRead() >= seq
+	}
+	row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
+	return !row.GetUnread()
+}
+
+func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	d, ok := deviceOf(v, req.DeviceId)
+	n := d.next(v)
+	if !ok || n == nil {
+		return &pb.ComposePushResponse{}, nil
+	}
+	s, _ := settings.Get(v)
+	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn}
+	seen, address := look(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
+	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: n.Post}
+	switch todo := decide(v, d, n, seen); {
+	case address == nil || todo.show == nil && !todo.takeBack:
+		return resp, nil
+	case todo.show != nil:
+		out.Type, out.Seq = "show", todo.show.Seq
+		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
+	default:
+		if out.Type = "take_back"; n.Post == 0 {
+			out.Seq = max(n.Shown, n.Through)
+		}
+		if !todo.read {
+			resp.Phrase = deletedMessage
+		}
+	}
+	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
+	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.Seal("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])
+	return resp, nil
+}
+
+func tag(n *pb.PushNotice) string {
+	if n.Post != 0 {
+		return fmt.Sprintf("c:%d:%d", n.ConversationId, n.Post)
+	}
+	return fmt.Sprintf("c:%d", n.ConversationId)
+}
+
+// wording says as much of a message as the user allows. The phrase ends the body.
+func wording(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
+	if preview == pb.PushSettings_NOTHING || seen.Discreet {
+		return "", "", newMessage
+	}
+	body, phrase = m.Text, m.Phrase
+	if preview == pb.PushSettings_SENDER && m.Seq != 0 {
+		body, phrase = "", newMessage
+	}
+	sender := nameOf(v, cmp.Or(seen.PageOf, m.By), id)
+	switch {
+	case seen.Type == pb.Conversation_DIRECT || seen.Type == pb.Conversation_PAGE:
+		return sender, body, phrase
+	case sender != "":
+		body = sender + ": " + body
+	}
+	return oneLine(seen.Name, maxNameChars), body, phrase
+}
+
+// nameOf returns the name that the user has given somebody, or else their own.
+func nameOf(v *entity.View, person string, via uint64) string {
+	if person == "" {
+		return ""
+	}
+	card := user.Cards(v, []user.Wanted{{UserID: person, Via: via}})[0].Reply
+	full := func(first, last string) string { return strings.TrimSpace(first + " " + last) }
+	given := full(card.GetNamed().GetFirstName(), card.GetNamed().GetLastName())
+	return oneLine(cmp.Or(given, full(card.GetFirstName(), card.GetLastName()), card.GetUsername(), person), maxNameChars)
+}

@@ -1,0 +1,250 @@
+package push
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var recalled = entity.OneRow[pb.PushRecalled]()
+
+const (
+	// receiversPage is the number of members that one query asks for a token. With maxMentioned it is the least query_asks.
+	receiversPage = 100
+	// maxMentioned bounds the members of a large conversation who are notified of mentions in one round of the
+	// gateway, which covers some seconds, and those from whom mentions are taken back.
+	maxMentioned = 100
+	// maxScanned bounds the latest messages, and the latest with mentions, among which a notification is chosen.
+	maxScanned = 500
+	// maxCandidates bounds the messages of different authors that the receiver chooses from. They need more than one only
+	// if they have blocked an author.
+	maxCandidates = 16
+	// maxTextChars bounds the text in a notification: more than a lock screen shows, and with two names
+	// less than the 4 KB that providers accept.
+	maxTextChars = 200
+	// recallLasts is how long the gateway has to take back the mentions of a deleted message.
+	recallLasts = time.Hour
+)
+
+// receivers saves those a command who have no token, or have read everything. The others decide for themselves.
+func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversResponse, error) {
+	users, cursor := concerned(v, req)
+	asks := make([]*pb.PushReachableRequest, len(users))
+	for i, number := range users {
+		asks[i] = &pb.PushReachableRequest{User: number}
+	}
+	resp := &pb.PushReceiversResponse{Cursor: cursor}
+	for _, a := range entity.AskAll[*pb.PushReachableResponse](v, asks) {
+		id := a.Reply.GetUserId()
+		if id == "" {
+			continue
+		}
+		if m, here := conversation.Member(v, id); here && (req.News.GetDeleted() || conversation.ReadTo(v, m).Seq < req.News.GetThrough()) {
+			resp.UserIds = append(resp.UserIds, id)
+		}
+	}
+	return resp, nil
+}
+
+// concerned returns a page of user numbers: of all members or, in a large conversation, of those who were mentioned or want
+// everything.
+func concerned(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cursor uint64) {
+	add := func(number uint64) (more bool) {
+		if users = append(users, number); len(users) == receiversPage {
+			cursor = number
+		}
+		return cursor == 0
+	}
+	if !conversation.Of(v).GetLarge() {
+		for key := range conversation.Present.ScanAfter(v, nil, pb.PresentKey{User: req.Cursor}) {
+			if !add(key.User) {
+				break
+			}
+		}
+		return users, cursor
+	}
+	for key := range everything.ScanAfter(v, nil, pb.PushEverythingKey{User: req.Cursor}) {
+		if !add(key.User) {
+			break
+		}
+	}
+	if req.Cursor == 0 {
+		users = append(users, mentionedUsers(v, req.News)...)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(users))), cursor
+}
+
+func mentionedUsers(v *entity.View, news *pb.PushNews) (users []uint64) {
+	members := mentionedIn(v, news.GetAfter(), news.GetThrough())
+	if row, _ := recalled.Get(v); news.GetDeleted() {
+		members = withLatest(row.GetMembers(), members)
+	}
+	for _, member := range members {
+		if row, ok := conversation.Numbers.Get(v, pb.MemberNumberKey{Member: member}); ok && row.UserNumber != 0 {
+			users = append(users, row.UserNumber)
+		}
+	}
+	return users
+}
+
+// mentionedIn returns the members of a large conversation whom the messages in a range notify.
+func mentionedIn(v entity.Viewer, after, through uint64) (members []uint32) {
+	eachMention(v, after, through, func(_ uint64, notified, _ []uint32) { members = withLatest(notified, members) })
+	return members
+}
+
+// eachMention yields the messages with mentions in a range, the latest first: the first members, who get a notice
+// also in a large conversation, and all.
+func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, notified, all []uint32)) {
+	left := maxScanned
+	for key, row := range conversation.Mentions.ScanBefore(v, pb.MentionsKey{Seq: through + 1}) {
+		if left--; left < 0 || key.Seq <= after {
+			return
+		}
+		yield(key.Seq, row.Members[:min(len(row.Members), conversation.MaxMentionNotices.Of(v))], row.Members)
+	}
+}
+
+// withLatest joins two lists of members, and keeps the last maxMentioned.
+func withLatest(earlier, later []uint32) []uint32 {
+	all := slices.DeleteFunc(slices.Clone(earlier), func(m uint32) bool { return slices.Contains(later, m) })
+	all = append(all, later...)
+	return all[max(0, len(all)-maxMentioned):]
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error { return recall(tx, gone.Seq, gone.Seq) }
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	return recall(tx, max(1, gone.From), gone.Through)
+}
+
+// recall notes whom deleted messages of a large conversation have mentioned, before their rows go.
+func recall(tx *entity.Tx, from, through uint64) error {
+	if !conversation.Of(tx).GetLarge() {
+		return nil
+	}
+	if members := mentionedIn(tx, from-1, through); len(members) > 0 {
+		old, _ := recalled.Get(tx)
+		recalled.Put(tx, &pb.PushRecalled{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(recallLasts).UnixMilli()})
+	}
+	return nil
+}
+
+func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableResponse, error) {
+	if !hasTokens(v) {
+		return &pb.PushReachableResponse{}, nil
+	}
+	account, _ := user.Accounts.Get(v)
+	return &pb.PushReachableResponse{UserId: account.GetUserId()}, nil
+}
+
+// peek reads through the caller's Reach, like History.
+func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	info, reach := conversation.Of(v), v.Reach(v.Caller())
+	resp := &pb.PushPeekResponse{
+		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadTo(v, me).Seq,
+	}
+	for _, seq := range req.Shown {
+		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
+			resp.Gone = append(resp.Gone, seq)
+		}
+	}
+	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
+		resp.Messages = candidates(v, me, reach, after, req.Through)
+	}
+	return resp, nil
+}
+
+// candidates returns the messages in a range of which a member may be notified.
+func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, through uint64) (all []*pb.PushPeekResponse_Message) {
+	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
+	add := func(seq uint64, mentions bool) {
+		e, sent, err := conversation.MessageWithin(v, seq, reach)
+		if err != nil || sent.Content == nil || e.By == me.UserId ||
+			slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool { return m.By == e.By && m.Mentions == mentions }) {
+			return
+		}
+		all = append(all, &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions})
+		all[len(all)-1].Text, all[len(all)-1].Phrase = preview(sent.Content)
+	}
+	var mentioning []uint64
+	eachMention(v, after, through, func(seq uint64, notified, members []uint32) {
+		if large || posts {
+			members = notified
+		}
+		if !slices.Contains(members, me.Number) {
+			return
+		}
+		if mentioning = append(mentioning, seq); !posts && len(all) < maxCandidates/2 { // For a post they get a PostNotice.
+			add(seq, true)
+		}
+	})
+	if left := maxScanned; !large || everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number}) {
+		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
+			if left--; e.Seq > after && !slices.Contains(mentioning, e.Seq) {
+				add(e.Seq, false)
+			}
+			return e.Seq > after+1 && left > 0 && len(all) < maxCandidates
+		})
+	}
+	slices.SortFunc(all, func(a, b *pb.PushPeekResponse_Message) int { return cmp.Compare(b.Seq, a.Seq) })
+	return all
+}
+
+// preview returns the beginning of a message's text or, if it has none that may stay on a screen, what it is.
+func preview(c *pb.Content) (text, phrase string) {
+	if text = oneLine(conversation.Words(c), maxTextChars); text != "" && !c.GetImage().GetOnce() {
+		return text, ""
+	}
+	switch c.Type.(type) {
+	case *pb.Content_Image:
+		return "", "Picture"
+	case *pb.Content_Voice:
+		return "", "Voice message"
+	case *pb.Content_Video:
+		return "", "Video"
+	case *pb.Content_Album:
+		return "", "Album"
+	case *pb.Content_File:
+		return "", "File"
+	case *pb.Content_Sticker:
+		return "", "Sticker"
+	case *pb.Content_Link:
+		return "", "Link"
+	case *pb.Content_Location:
+		return "", "Place"
+	case *pb.Content_Live:
+		return "", "Live location"
+	case *pb.Content_Contact:
+		return "", "Contact"
+	case *pb.Content_Post, *pb.Content_SharedPost:
+		return "", "Post"
+	}
+	return "", newMessage
+}
+
+// oneLine shortens a text to a number of characters. Without line breaks it cannot pass for the message of somebody else.
+func oneLine(text string, most int) string {
+	var line strings.Builder
+	for _, r := range text {
+		if most--; most < 0 {
+			line.WriteRune('…')
+			break
+		}
+		if user.Steers(r) {
+			r = ' '
+		}
+		line.WriteRune(r)
+	}
+	return strings.TrimSpace(line.String())
+}

@@ -1,0 +1,144 @@
+package push
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Users choose the endpoints of Web Push, so there can be any number of providers that never answer. Only
+// one whose last answer was prompt gets many attempts at a time. All others of a tenant share a few.
+const (
+	// maxInFlight bounds the attempts of all tenants.
+	maxInFlight = 384
+	// maxPerLane bounds those at one provider of a tenant. 64: one that answers in 50 ms gets 1,280 a second.
+	maxPerLane = 64
+	// maxToBrowsers bounds those at all services of Web Push of a tenant.
+	maxToBrowsers = 128
+	// maxProbes bounds those at a provider that is new or does not answer, and maxDoubtful those at all such of a tenant.
+	maxProbes   = 2
+	maxDoubtful = 16
+	// promptWithin is the time in which a provider that is well answers.
+	promptWithin = 3 * time.Second
+
+	// maxCouriers bounds the devices that wait here, each with a goroutine; maxWaitingPerLane bounds those of one
+	// provider, and maxDoubters those of a tenant whose providers are doubtful. The timers of the others bring them again.
+	maxCouriers       = 16 << 10
+	maxWaitingPerLane = 4 << 10
+	maxDoubters       = 1 << 10
+	// roomTimeout bounds the wait for room. With attemptTimeout it is shorter than the time until the first reminder.
+	roomTimeout = 15 * time.Second
+	// maxIdleLanes is about the number of providers of which it is remembered that they answer.
+	maxIdleLanes = 4 << 10
+)
+
+// A lane is one provider of a tenant; for Web Push, one host.
+type lane struct {
+	key           laneKey
+	slots, probes slots
+
+	// Worker.mu guards these.
+	couriers int
+	prompt   bool // its last attempt was answered in time
+	failing  bool // the log says so
+}
+
+type laneKey struct {
+	tenant   entity.Tenant
+	provider pb.PushAddress_Provider
+	service  string
+}
+
+// slots has an element for each place that is taken.
+type slots chan struct{}
+
+// enter counts a new courier, or reports that too many wait. w.mu is held.
+func (w *Worker) enter(c *courier, key laneKey) bool {
+	l := w.lanes[key]
+	if l == nil {
+		l = &lane{key: key, slots: make(slots, maxPerLane), probes: make(slots, maxProbes)}
+	}
+	if len(w.couriers) >= maxCouriers || l.couriers >= maxWaitingPerLane || !l.prompt && c.tenant.doubters >= maxDoubters {
+		return false
+	}
+	w.lanes[key], c.lane, c.doubts = l, l, !l.prompt
+	l.couriers++
+	if c.doubts {
+		c.tenant.doubters++
+	}
+	return true
+}
+
+// leave undoes enter. w.mu is held.
+func (w *Worker) leave(c *courier) {
+	l := c.lane
+	if c.doubts {
+		c.tenant.doubters--
+	}
+	browsers := l.key.provider == pb.PushAddress_WEB_PUSH
+	if l.couriers--; l.couriers == 0 && browsers && (!l.prompt || len(w.lanes) > maxIdleLanes) {
+		delete(w.lanes, l.key)
+	}
+}
+
+// room waits until a courier may make an attempt. If it may, it must call release afterwards.
+func (w *Worker) room(c *courier) (release func(), ok bool) {
+	ctx, cancel := context.WithTimeout(w.waiting, roomTimeout)
+	defer cancel()
+	var taken []slots
+	take := func(s slots) bool {
+		select {
+		case s <- struct{}{}:
+			taken = append(taken, s)
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+	release = func() {
+		for _, s := range slices.Backward(taken) {
+			<-s
+		}
+	}
+	ok = take(c.lane.slots)
+	switch {
+	case !ok:
+	case !w.isPrompt(c.lane):
+		ok = take(c.lane.probes) && take(c.tenant.doubtful)
+	case c.lane.key.provider == pb.PushAddress_WEB_PUSH:
+		ok = take(c.tenant.browsers)
+	}
+	if ok = ok && take(w.inFlight); !ok {
+		release()
+	}
+	return release, ok
+}
+
+func (w *Worker) isPrompt(l *lane) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return l.prompt
+}
+
+// learn notes how a provider has answered. It logs when one that the operator has configured begins to fail, and when it
+// works again. The others are only counted, because users could fill the log.
+func (w *Worker) learn(c *courier, a answer, took time.Duration) {
+	l := c.lane
+	w.mu.Lock()
+	was := l.failing
+	l.prompt = a.status != 0 && took <= promptWithin
+	l.failing = a.retry || was && a.outcome != accepted
+	is := l.failing
+	w.mu.Unlock()
+	switch {
+	case was == is || l.key.provider == pb.PushAddress_WEB_PUSH:
+	case is:
+		w.deps.Log.Warn("a provider of notifications fails; they are retried", "tenant", c.tenant.name, "provider", label(l.key.provider),
+			"outcome", a.outcome, "status", a.status, "error", a.err)
+	default:
+		w.deps.Log.Info("a provider of notifications works again", "tenant", c.tenant.name, "provider", label(l.key.provider))
+	}
+}

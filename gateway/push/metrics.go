@@ -1,0 +1,57 @@
+package push
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/pb"
+)
+
+// How an attempt has ended, as a label of the metrics. Those without a response have the labels of outbound.Explain, and are retried.
+const (
+	accepted     = "accepted"     // 2xx
+	gone         = "gone"         // the provider does not know the token, which is then deleted
+	refused      = "refused"      // 3xx or 4xx: the notification is dropped
+	unconfigured = "unconfigured" // the tenant no longer has the provider: it is dropped
+	throttled    = "throttled"    // 429: it is retried, not before Retry-After
+	broken       = "broken"       // 5xx: the same
+	unauthorized = "unauthorized" // the provider does not accept the tenant's key: it is retried
+	crowded      = "crowded"      // not tried, because too many were waiting: it is retried
+	interrupted  = "interrupted"  // the server was shutting down: it is retried
+)
+
+type metrics struct {
+	attempts       *prometheus.CounterVec
+	took           prometheus.Histogram
+	waiting        prometheus.Gauge
+	slowed, unread prometheus.Counter
+}
+
+func newMetrics(r prometheus.Registerer) (*metrics, error) {
+	m := &metrics{
+		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kith_push_attempts_total", Help: "Attempts to give a notification to a provider, by how they ended.",
+		}, []string{"tenant", "provider", "outcome"}),
+		took: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "kith_push_attempt_seconds", Help: "How long a provider took for a notification.",
+		}),
+		waiting: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "kith_push_waiting", Help: "Devices whose notification is being sent or waits for room at its provider.",
+		}),
+		slowed: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "kith_push_slowed_total", Help: "Notifications that wait because their device has had max_unanswered_pushes without connecting.",
+		}),
+		unread: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "kith_push_unread_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
+		}),
+	}
+	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread))
+}
+
+func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {
+	m.attempts.WithLabelValues(t.name, label(p), outcome).Inc()
+}
+
+func label(p pb.PushAddress_Provider) string { return strings.ToLower(p.String()) }

@@ -1,0 +1,192 @@
+package push
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
+	maxRounds = 32
+	// hurryAbove is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
+	hurryAbove = entity.MaxTogether / 2
+	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
+	youngPart = 3
+	// overloadPause is the time until a round is repeated that the server had no room for.
+	overloadPause = time.Second
+)
+
+// A line has the events of one entity that wait for a round, in their order. Worker.mu guards it. It always
+// waits for its timer, or is in Worker.ready, or has a round in progress.
+type line struct {
+	ref    entity.Ref
+	wait   time.Duration
+	events []event
+}
+
+type event struct {
+	seq  uint64
+	sent bool // it is a new message
+	came time.Time
+	done func(error)
+}
+
+// Wants implements host.Follower. The host leaves out the tenants in which nobody has ever had a token.
+func (*Worker) Wants(entity.Tenant) bool { return true }
+
+// Handle implements host.Follower.
+func (w *Worker) Handle(e entity.Entry, done func(error)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l, waits := w.lines[e.Ref]
+	if !waits {
+		l = &line{ref: e.Ref}
+		if t := w.tenants[e.Ref.Tenant]; t != nil && e.Ref.Kind == pb.Kind_CONVERSATION {
+			l.wait = t.wait
+		}
+		w.lines[e.Ref] = l
+	}
+	l.events = append(l.events, event{e.Seq, e.Type == w.sentType, time.Now(), done})
+	w.events++
+	if !waits {
+		w.schedule(l, l.wait)
+	}
+}
+
+// schedule lets the next round of a line begin after a time. w.mu is held.
+func (w *Worker) schedule(l *line, after time.Duration) {
+	if after <= 0 || w.events > hurryAbove {
+		after = 0
+	}
+	time.AfterFunc(after, func() {
+		select {
+		case w.ready <- l:
+		case <-w.waiting.Done():
+		}
+	})
+}
+
+func (w *Worker) runRounds() {
+	for {
+		select {
+		case <-w.waiting.Done():
+			return
+		case l := <-w.ready:
+			w.round(l)
+		}
+	}
+}
+
+// round handles the events of a line that have waited long enough.
+func (w *Worker) round(l *line) {
+	events := w.ripe(l)
+	var err error
+	if l.ref.Kind == pb.Kind_USER {
+		err = w.sendDue(l.ref)
+	} else {
+		err = w.tellMembers(l.ref, newsOf(events))
+	}
+	if transient(err) {
+		time.AfterFunc(overloadPause, func() { w.ended(l, 0) })
+		return
+	}
+	if err != nil {
+		w.metrics.unread.Inc()
+	}
+	for _, e := range events {
+		e.done(nil)
+	}
+	w.ended(l, len(events))
+}
+
+// ripe returns the first event of a line, and those after it that are old enough.
+func (w *Worker) ripe(l *line) []event {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	n, now := 1, time.Now()
+	for n < len(l.events) && (now.Sub(l.events[n].came) >= l.wait/youngPart || w.events > hurryAbove) {
+		n++
+	}
+	return l.events[:n:n]
+}
+
+// ended removes the first events of a line.
+func (w *Worker) ended(l *line, events int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.events -= events
+	if l.events = slices.Delete(l.events, 0, events); len(l.events) == 0 {
+		delete(w.lines, l.ref)
+		return
+	}
+	w.schedule(l, l.wait)
+}
+
+func transient(err error) bool {
+	refusal, ok := errors.AsType[*entity.Error](err)
+	return ok && refusal.Code == entity.Overloaded || errors.Is(err, errStopping)
+}
+
+func newsOf(events []event) *pb.PushNews {
+	news := &pb.PushNews{}
+	for _, e := range events {
+		switch {
+		case !e.sent:
+			news.Deleted = true
+		case news.Through == 0:
+			news.After, news.Through = e.seq-1, e.seq
+		default:
+			news.Through = e.seq
+		}
+	}
+	return news
+}
+
+// tellMembers lets each member whom news may concern note what their devices are owed.
+func (w *Worker) tellMembers(of entity.Ref, news *pb.PushNews) error {
+	for cursor := uint64(0); ; {
+		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: cursor}))
+		if err != nil {
+			return err
+		}
+		if err := w.tellPage(of, news, page.UserIds); err != nil {
+			return err
+		}
+		if cursor = page.Cursor; cursor == 0 {
+			return nil
+		}
+	}
+}
+
+// tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
+func (w *Worker) tellPage(of entity.Ref, news *pb.PushNews, users []string) (failure error) {
+	results := make([]<-chan entity.Result, len(users))
+	for i, user := range users {
+		results[i] = w.start(of.Tenant, user, &pb.OwePushRequest{ConversationId: of.ID, News: news})
+	}
+	for i, user := range users {
+		switch owed, err := await[*pb.OwePushResponse](w, results[i]); {
+		case transient(err):
+			failure = err
+		case err != nil:
+			w.metrics.unread.Inc()
+		default:
+			w.metrics.slowed.Add(float64(owed.Slowed))
+			w.dispatch(of.Tenant, user, owed.Due)
+		}
+	}
+	return failure
+}
+
+// sendDue sends what a user's devices are owed.
+func (w *Worker) sendDue(user entity.Ref) error {
+	due, err := await[*pb.DuePushResponse](w, w.start(user.Tenant, "", &pb.DuePushRequest{User: user.ID}))
+	if err == nil {
+		w.dispatch(user.Tenant, due.UserId, due.Due)
+	}
+	return err
+}

@@ -1,0 +1,153 @@
+package push
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/ecdh"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"kith/actors/pb"
+)
+
+// The keys of the browser in section 5 of RFC 8291. All browsers of these tests have them.
+const (
+	browserPublic  = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
+	browserPrivate = "q1dXpw3UpT5VOmu_cf_v6ih07Aems3njxI-JWgLcM94"
+	browserAuth    = "BTBZMqHH6r4Tts7J_aSIgg"
+)
+
+func decoded(t testing.TB, text string) []byte {
+	t.Helper()
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	must(t, err)
+	return b
+}
+
+func subscription(endpoint string) *pb.PushAddress {
+	return &pb.PushAddress{Provider: pb.PushAddress_WEB_PUSH, Token: endpoint, P256Dh: browserPublic, Auth: browserAuth}
+}
+
+// opened decrypts a request as a browser does.
+func (r *request) opened(t testing.TB) []byte {
+	t.Helper()
+	salt, point, sealed := r.body[:16], r.body[21:86], r.body[86:]
+	own, err := ecdh.P256().NewPrivateKey(decoded(t, browserPrivate))
+	must(t, err)
+	theirs, err := ecdh.P256().NewPublicKey(point)
+	must(t, err)
+	shared, err := own.ECDH(theirs)
+	must(t, err)
+	derive := func(secret, salt []byte, info string, n int) []byte {
+		key, err := hkdf.Key(sha256.New, secret, salt, info, n)
+		must(t, err)
+		return key
+	}
+	material := derive(shared, decoded(t, browserAuth), "WebPush: info\x00"+string(own.PublicKey().Bytes())+string(point), 32)
+	block, err := aes.NewCipher(derive(material, salt, "Content-Encoding: aes128gcm\x00", 16))
+	must(t, err)
+	box, err := cipher.NewGCM(block)
+	must(t, err)
+	text, err := box.Open(nil, derive(material, salt, "Content-Encoding: nonce\x00", 12), sealed, nil)
+	must(t, err)
+	return bytes.TrimSuffix(bytes.TrimRight(text, "\x00"), []byte{2})
+}
+
+// want checks the type and the body of the notification in a request of Web Push.
+func (r *request) want(t testing.TB, kind, body string) *request {
+	t.Helper()
+	var n pb.PushNotification
+	must(t, json.Unmarshal(r.opened(t), &n))
+	if n.Type != kind || n.Body != body {
+		t.Fatalf("the notification is %s %q, want %s %q", n.Type, n.Body, kind, body)
+	}
+	return r
+}
+
+func TestEncryptionGivesTheExampleOfRFC8291(t *testing.T) {
+	own, err := ecdh.P256().NewPrivateKey(decoded(t, "yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw"))
+	must(t, err)
+	body, err := encrypt(subscription(""), own, decoded(t, "DGv6ra1nlYgDCS1FRnbzlw"), []byte("When I grow up, I want to be a watermelon"), 0)
+	must(t, err)
+	const want = "DGv6ra1nlYgDCS1FRnbzlwAAEABBBP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A_" +
+		"yl95bQpu6cVPTpK4Mqgkf1CXztLVBSt2Ks3oZwbuwXPXLWyouBWLVWGNWQexSgSxsj_Qulcy4a-fN"
+	if got := base64.RawURLEncoding.EncodeToString(body); got != want {
+		t.Errorf("the body is %s, want %s", got, want)
+	}
+}
+
+func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
+	s := newService(t, true)
+	w := newWorld(t, Config{InsecureEndpoints: true, Contact: "mailto:help@acme.example"}, s.trusted)
+	w.register("bob", subscription(s.URL+"/to/bob"))
+	id := w.direct("bob")
+	seq := w.say(id, "Lunch?")
+
+	shown := s.next().reply(http.StatusCreated, "")
+	wantJSON(t, shown.opened(t), fmt.Sprintf(`{"type":"show","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"title":"ann","body":"Lunch?","badge":1}`, id, seq))
+	shown.wantHeader(t, "Content-Encoding", "aes128gcm")
+	shown.wantHeader(t, "TTL", "2419200")
+	shown.wantHeader(t, "Urgency", "high")
+	if topic := shown.Header.Get("Topic"); topic == "" || len(topic) > 32 || strings.Contains(topic, fmt.Sprint(id)) {
+		t.Errorf("Topic = %q, want up to 32 characters that do not name the conversation", topic)
+	}
+	key := w.call("bob", &pb.GetPushRequest{}).(*pb.GetPushResponse).VapidKey
+	token, ok := strings.CutSuffix(strings.TrimPrefix(shown.Header.Get("Authorization"), "vapid t="), ", k="+key)
+	if !ok {
+		t.Fatalf("Authorization = %q, want the key %s", shown.Header.Get("Authorization"), key)
+	}
+	parsed, err := jwt.Parse(token, func(*jwt.Token) (any, error) { return ecdsa.ParseUncompressedPublicKey(elliptic.P256(), decoded(t, key)) },
+		jwt.WithValidMethods([]string{"ES256"}), jwt.WithAudience(s.URL), jwt.WithSubject("mailto:help@acme.example"), jwt.WithExpirationRequired())
+	must(t, err)
+	if ends, _ := parsed.Claims.GetExpirationTime(); time.Until(ends.Time) > 24*time.Hour {
+		t.Errorf("the signature ends at %v, want within a day", ends)
+	}
+
+	w.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "ru"}})
+	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	back := s.next().reply(http.StatusCreated, "")
+	wantJSON(t, back.opened(t), fmt.Sprintf(`{"type":"take_back","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"body":"Это сообщение удалено."}`, id, seq))
+	back.wantHeader(t, "Topic", shown.Header.Get("Topic"))
+	w.counted("web_push", accepted, 2)
+}
+
+func TestTheLongestNotificationFitsIntoFourKilobytes(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(s.URL))
+	id := w.group("bob")
+	long := strings.Repeat("<", 64) // JSON needs six bytes for it.
+	w.call("ann", &pb.ChangeGroupRequest{ConversationId: id, Name: &long})
+	w.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
+	w.say(id, strings.Repeat("<", 4000))
+	r := s.next().reply(http.StatusCreated, "")
+	quoted, err := json.Marshal(string(r.opened(t))) // As FCM has it.
+	if must(t, err); max(len(r.body), len(quoted)) > 3500 {
+		t.Errorf("it has %d bytes, and %d in a string; want room for the rest of a request", len(r.body), len(quoted))
+	}
+}
+
+func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
+	s := newService(t, true)
+	w := newWorld(t, Config{}, nil)
+	for i, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]"} {
+		user := fmt.Sprint("user", i)
+		w.register(user, subscription(strings.Replace(s.URL, "127.0.0.1", host, 1)+"/admin"))
+		w.say(w.direct(user), "hello")
+		if w.counted("web_push", "not_public", float64(i+1)); w.registered(user) {
+			t.Errorf("the endpoint at %s is still registered", host)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/outbound"
+	"kith/policies"
+)
+
+// Follower is the name under which a Worker follows the journal.
+const Follower = "push"
+
+const (
+	// MaxConnections is the maximum number of connections that a Worker has open: those in use, and the idle ones of
+	// both transports.
+	MaxConnections = maxInFlight + 2*outbound.MaxIdleConnections
+
+	// stopGrace is how long attempts may go on when the server shuts down. One that is cut off is made again.
+	stopGrace = time.Second
+)
+
+// Deps has what a Worker needs.
+type Deps struct {
+	Registry *entity.Registry
+	Secret   entity.Secret
+	Tenants  map[string]Config // by name; validated
+	Version  string            // of the server, for the User-Agent header
+	Now      func() time.Time  // the time in signatures
+	Log      *slog.Logger
+	Metrics  prometheus.Registerer
+}
+
+// A Worker sends the notifications of all tenants. It implements host.Follower. Events wait until Serve is called.
+type Worker struct {
+	deps       Deps
+	net        *network
+	metrics    *metrics
+	byName     map[string]*tenant
+	words      map[string]func(string) string // by language
+	sentType   uint32                         // the number of MessageSent
+	node       outbound.Node                  // set by Serve
+	inFlight   slots
+	ready      chan *line // lines whose round can begin; each has an event, so there is always room
+	attemptFor time.Duration
+
+	waiting, attempting context.Context // end with Stop, the second one after stopGrace
+	stop, cut           context.CancelFunc
+	running             sync.WaitGroup
+
+	mu       sync.Mutex // guards the fields below
+	tenants  map[entity.Tenant]*tenant
+	lines    map[entity.Ref]*line
+	events   int // in all lines
+	couriers map[errand]*courier
+	lanes    map[laneKey]*lane
+}
+
+// A tenant has what the Worker knows of one.
+type tenant struct {
+	name      string
+	wait      time.Duration
+	providers map[pb.PushAddress_Provider]provider
+	web       *webPush
+	browsers  slots // attempts at services of Web Push that answer
+	doubtful  slots // attempts at providers that are new or do not answer
+	doubters  int   // couriers that wait for these; Worker.mu guards it
+}
+
+// New reads the keys of the providers.
+func New(deps Deps) (*Worker, error) {
+	w := &Worker{
+		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
+		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
+		sentType: proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number,
+		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
+		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
+	}
+	for name, c := range deps.Tenants {
+		providers, err := c.providers(w.net)
+		if err != nil {
+			return nil, fmt.Errorf("tenants.%s.push.%w", name, err)
+		}
+		w.byName[name] = &tenant{
+			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
+			browsers: make(slots, maxToBrowsers), doubtful: make(slots, maxDoubtful),
+		}
+	}
+	var err error
+	w.metrics, err = newMetrics(deps.Metrics)
+	w.waiting, w.stop = context.WithCancel(context.Background())
+	w.attempting, w.cut = context.WithCancel(context.Background())
+	return w, err
+}
+
+// Serve begins to send. Call it once.
+func (w *Worker) Serve(node outbound.Node) {
+	tenants := map[entity.Tenant]*tenant{}
+	for name, t := range w.byName {
+		if number, ok := node.Tenant(name); ok {
+			tenants[number], t.web.key = t, w.deps.Secret.PushKey(number)
+		}
+	}
+	w.mu.Lock()
+	w.node, w.tenants = node, tenants
+	w.mu.Unlock()
+	for range maxRounds {
+		w.running.Go(w.runRounds) // It ends with Stop.
+	}
+}
+
+// Stop ends all work. Events that wait are not reported as done, so they come again after the next start.
+func (w *Worker) Stop(ctx context.Context) {
+	w.stop()
+	grace, cancel := context.WithTimeout(ctx, stopGrace)
+	defer cancel()
+	defer context.AfterFunc(grace, w.cut)()
+	w.running.Wait()
+	w.cut()
+	w.net.close()
+}
+
+// start makes a call of the server, as a user or, without one, in nobody's name. The channel gets its result.
+func (w *Worker) start(t entity.Tenant, user string, req proto.Message) <-chan entity.Result {
+	result := make(chan entity.Result, 1) // There is exactly one.
+	caller := entity.Caller{Tenant: t}
+	if user != "" {
+		caller.User, caller.Number = user, entity.UserNumber(t, user)
+	}
+	if call, refusal := w.deps.Registry.OwnCall(caller, req); refusal != nil {
+		result <- entity.Result{Err: refusal}
+	} else {
+		w.node.Submit(call, func(r entity.Result) { result <- r })
+	}
+	return result
+}
+
+var errStopping = errors.New("the server is shutting down")
+
+// await returns the reply of a call.
+func await[Resp proto.Message](w *Worker, result <-chan entity.Result) (reply Resp, err error) {
+	select {
+	case <-w.attempting.Done():
+		return reply, errStopping
+	case r := <-result:
+		if r.Err != nil {
+			return reply, r.Err
+		}
+		return r.Reply.(Resp), nil
+	}
+}

@@ -1,0 +1,177 @@
+package push
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+)
+
+func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	counts := map[string]float64{}
+	for _, c := range []struct {
+		status      int
+		retryAfter  string
+		outcome     string
+		kept        bool
+		least, most time.Duration // the pause until the next attempt; 0: there is none
+	}{
+		{404, "", gone, false, 0, 0},
+		{410, "", gone, false, 0, 0},
+		{400, "", refused, true, 0, 0},
+		{307, "", refused, true, 0, 0},
+		{429, "600", throttled, true, 600 * time.Second, 600 * time.Second},
+		{429, "99999999999999999999", throttled, true, time.Hour, time.Hour},
+		{503, time.Now().Add(30 * time.Minute).UTC().Format(http.TimeFormat), broken, true, 20 * time.Minute, 30 * time.Minute},
+	} {
+		user := fmt.Sprintf("user%d-%d", c.status, len(c.retryAfter))
+		w.register(user, subscription(s.URL+"/secret/"+user))
+		w.say(w.direct(user), "hello")
+		before := time.Now().Add(-time.Minute) // The server has a clock of its own.
+		s.next().reply(c.status, "", "Retry-After", c.retryAfter, "Location", s.URL+"/elsewhere")
+		counts[c.outcome]++
+		w.counted("web_push", c.outcome, counts[c.outcome])
+		if got := w.registered(user); got != c.kept {
+			t.Errorf("after %d the token is kept: %t, want %t", c.status, got, c.kept)
+		}
+		q := w.queue(user)
+		if owed := len(q.Notices) > 0; owed != (c.most > 0) {
+			t.Errorf("after %d the notification is owed: %t, want %t", c.status, owed, !owed)
+		}
+		if at := time.UnixMilli(q.NotBefore); c.most > 0 && (at.Before(before.Add(c.least)) || at.After(time.Now().Add(time.Minute+c.most))) {
+			t.Errorf("after %d the next attempt is in %v, want %v to %v", c.status, time.Until(at), c.least, c.most)
+		}
+	}
+	if log := w.logged.String(); strings.Contains(log, "secret") || strings.Contains(log, "hello") {
+		t.Errorf("the log has a token or a text:\n%s", log)
+	}
+}
+
+func TestAServiceThatNeverAnswersIsTriedAgainLater(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, func(w *Worker) { w.attemptFor = time.Millisecond })
+	w.register("bob", subscription(s.URL))
+	w.say(w.direct("bob"), "hello")
+	w.until("the attempt has failed", func() bool { return w.queue("bob").NotBefore != 0 })
+	if late := valueOf(w.worker.metrics.attempts.WithLabelValues("acme", "web_push", "late")); late == 0 || len(w.queue("bob").Notices) != 1 {
+		t.Errorf("%v attempts were late and the queue is %v, want one that is still owed", late, w.queue("bob"))
+	}
+}
+
+func TestServicesThatHangDelayNobodyElse(t *testing.T) {
+	well, hanging := newService(t, false), newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	members := []string{"bob"}
+	for i := range 2 * maxDoubtful {
+		members = append(members, fmt.Sprint("user", i))
+		w.register(members[i+1], subscription(hanging.URL+"/"+members[i+1]))
+	}
+	w.register("bob/tablet", subscription(hanging.URL+"/bob"))
+	w.register("bob", subscription(well.URL))
+	id := w.group(members...)
+	for _, text := range []string{"one", "two", "three"} {
+		w.say(id, text)
+		well.next().want(t, show, "ann: "+text).reply(http.StatusCreated, "")
+	}
+	if got := len(hanging.requests); got > maxProbes {
+		t.Errorf("the service that hangs has %d requests, want at most %d", got, maxProbes)
+	}
+}
+
+func TestABurstBecomesOneNotification(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(s.URL))
+	id := w.direct("bob")
+	w.say(id, "first")
+	first, last := s.next(), uint64(0)
+	for i := range 20 {
+		last = w.say(id, fmt.Sprint("number ", i))
+	}
+	w.until("all are owed", func() bool { return w.queue("bob").Notices[0].Through == last })
+	first.reply(http.StatusCreated, "")
+	s.next().want(t, show, "number 19").reply(http.StatusCreated, "")
+	w.counted("web_push", accepted, 2)
+}
+
+func TestAMessageThatIsRevokedOnItsWayIsTakenBack(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(s.URL))
+	id := w.direct("bob")
+	seq := w.say(id, "oops")
+	onItsWay, turn := s.next(), w.queue("bob").Turns
+	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	w.until("bob has heard of it", func() bool { return w.queue("bob").Turns > turn })
+	onItsWay.reply(http.StatusCreated, "")
+	s.next().want(t, "take_back", "This message was deleted.").reply(http.StatusCreated, "")
+}
+
+func TestARestartLosesNoNotificationAndRepeatsNone(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(s.URL))
+	direct, group := w.direct("bob"), w.group("bob")
+	w.say(direct, "before")
+	s.next().want(t, show, "before").reply(http.StatusCreated, "")
+	w.counted("web_push", accepted, 1)
+
+	w.worker.Stop(t.Context())
+	w.say(group, "while it stops")
+	w.stop()
+	w.start()
+	s.next().want(t, show, "ann: while it stops").reply(http.StatusCreated, "")
+	w.say(direct, "after")
+	s.next().want(t, show, "after").reply(http.StatusCreated, "")
+}
+
+func TestTheWaitLeavesYoungMessagesToTheNextRound(t *testing.T) {
+	w, now := &Worker{}, time.Now()
+	l := &line{wait: 3 * time.Hour, events: []event{
+		{seq: 4, sent: true, came: now.Add(-3 * time.Hour)}, {seq: 5, came: now.Add(-2 * time.Hour)},
+		{seq: 6, sent: true, came: now.Add(-2 * time.Hour)}, {seq: 7, sent: true, came: now},
+	}}
+	if news := newsOf(w.ripe(l)); news.After != 3 || news.Through != 6 || !news.Deleted {
+		t.Errorf("the news are %v, want the messages 4 to 6, and a deletion", news)
+	}
+	if w.events = hurryAbove + 1; len(w.ripe(l)) != 4 {
+		t.Errorf("in a hurry %d events are ripe, want all", len(w.ripe(l)))
+	}
+}
+
+// BenchmarkPush is all that a message and its notification cost: the commits, the badge, encryption, TLS, and the service itself.
+func BenchmarkPush(b *testing.B) {
+	for _, dialogs := range []int{1, 100} {
+		b.Run(fmt.Sprint("dialogs=", dialogs), func(b *testing.B) {
+			s := newService(b, true)
+			w := newWorld(b, Config{InsecureEndpoints: true}, s.trusted)
+			w.register("bob", subscription(s.URL))
+			id := w.direct("bob")
+			for i := range dialogs - 1 {
+				w.call("bob", &pb.OpenDirectRequest{UserId: fmt.Sprint("user", i)})
+			}
+			b.ReportAllocs()
+			before := cpuTime(b)
+			for i := 0; b.Loop(); i++ {
+				if i%500 == 0 {
+					w.call("bob", &pb.ConnectDeviceRequest{}) // Otherwise the device is slowed.
+				}
+				w.say(id, "hello")
+				s.next().reply(http.StatusCreated, "")
+			}
+			b.ReportMetric(float64((cpuTime(b)-before).Microseconds())/float64(b.N), "cpu-µs/push")
+		})
+	}
+}
+
+func cpuTime(t testing.TB) time.Duration {
+	var used syscall.Rusage
+	must(t, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
