@@ -77,6 +77,7 @@ func Feature() entity.Feature {
 		entity.Outside[*JudgeRequest, *JudgeResponse](),
 		entity.FollowedBy(entity.Follower{Name: "clerk", Events: []proto.Message{&Said{}}}),
 		entity.FollowedBy(entity.Follower{Name: "historian", Events: []proto.Message{&Said{}, &Noted{}}, Past: true}),
+		entity.FollowedBy(entity.Follower{Name: "courier", Events: []proto.Message{&Said{}}, From: &Noted{}, Together: true}),
 		entity.Kind(pb.Kind_CONVERSATION, rules),
 		entity.Kind(pb.Kind_USER, people),
 	}}

@@ -47,6 +47,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(remind),
 	entity.After(activityChanged),
 	entity.After(left),
+	entity.Before(turning),
 	entity.Before(connecting),
 	entity.Before(presenceChanging),
 

@@ -308,11 +308,20 @@ func activityChanged(tx *entity.Tx, _ *pb.ActivityChanged) error {
 	return nil
 }
 
-// left takes back what devices show of a conversation, because the user would not hear if it is revoked.
-func left(tx *entity.Tx, gone *pb.DialogLeft) error {
+func left(tx *entity.Tx, gone *pb.DialogLeft) error { return shut(tx, gone.ConversationId) }
+
+func turning(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+	if req.Side != pb.Side_CLOSED {
+		return nil
+	}
+	return shut(tx, req.ConversationId)
+}
+
+// shut takes back what devices show of a conversation that the user has left or closed, because they would not hear if it is revoked.
+func shut(tx *entity.Tx, id uint64) error {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
-			if n.ConversationId == gone.ConversationId {
+			if n.ConversationId == id {
 				d.mark(tx, n, false)
 				changed = true
 			}

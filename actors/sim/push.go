@@ -1,0 +1,55 @@
+package sim
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// subscribe plans that a member registers one of a few tokens, which others may have, and the calls with which the gateway
+// then notifies them. A power cut may end it anywhere.
+func (d *driver) subscribe() {
+	if !d.choose(d.talks()) {
+		return
+	}
+	members := slices.DeleteFunc(d.shuffled(), func(user string) bool { return !d.talk.present(user) })
+	if len(members) == 0 {
+		return
+	}
+	t, id, last := d.talk.ref.Tenant, d.talk.ref.ID, d.talk.last("")
+	who := entity.Caller{Tenant: t, User: members[0], Number: entity.UserNumber(t, members[0]), Device: d.pick(devices...)}
+	address := &pb.PushAddress{
+		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",
+		P256Dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
+	}
+	notice := &pb.PushNotice{ConversationId: id, Through: last, Turn: 1}
+	for _, req := range []entity.Message{
+		&pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()},
+		&pb.GiveConsentRequest{Purpose: "push", Version: 1},
+		&pb.RegisterPushRequest{Address: address},
+		&pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Off: d.one(8), Language: d.pick("", "ru")}},
+		&pb.SetPushEverythingRequest{ConversationId: id, On: d.one(2)},
+		&pb.SetForegroundRequest{Foreground: d.one(2)},
+		&pb.OwePushRequest{ConversationId: id, News: &pb.PushNews{Through: last, Deleted: d.one(2)}},
+		nil,
+		&pb.ComposePushRequest{DeviceId: who.Device},
+		&pb.SettlePushRequest{DeviceId: who.Device, Notice: notice, Outcome: pb.SettlePushRequest_Outcome(d.w.rng.IntN(4)), Seq: last},
+	} {
+		if req == nil {
+			d.pause()
+		} else {
+			d.planned = append(d.planned, d.own(who, req))
+		}
+	}
+	d.recall()
+}
+
+// recall plans that the author of a message with a mention revokes it, in a large conversation.
+func (d *driver) recall() {
+	for _, t := range d.talks() {
+		if seq := t.last("mention"); t.large && seq != 0 && t.said[seq].by != "" {
+			d.planFor(t.ref.Tenant, t.said[seq].by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: t.ref.ID, Seq: seq})
+		}
+	}
+}
