@@ -35,14 +35,15 @@ const (
 
 // An inProcess is a server without sockets: the real host on a real store, with a clock that can skip.
 type inProcess struct {
-	host   *host.Host
-	db     *storage.DB
-	index  *gatedIndex // nil unless the plan has searches
-	dir    string
-	tenant entity.Tenant
-	clock  *skipping
-	plan   Plan
-	board  *switchboard // nil unless the plan has people who are online
+	host      *host.Host
+	db        *storage.DB
+	index     *storage.Scratch // nil unless the plan has searches
+	indexHeld atomic.Bool      // so that its cost can be measured apart from that of messages
+	dir       string
+	tenant    entity.Tenant
+	clock     *skipping
+	plan      Plan
+	board     *switchboard // nil unless the plan has people who are online
 }
 
 // A skipping is the machine's clock and the time that was skipped, which has passed for the server like any other.
@@ -111,9 +112,8 @@ func startInProcess(p Plan) (*inProcess, error) {
 		cfg.Listener = s.board.hub
 	}
 	if p.Searches > 0 {
-		s.index = &gatedIndex{}
-		s.index.Scratch, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
-		cfg.Index = s.index
+		s.index, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
+		cfg.Index, cfg.IndexHeld = s.index, s.indexHeld.Load
 	}
 	if err == nil {
 		s.host, err = host.Start(cfg)

@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 	"unicode"
@@ -18,7 +17,6 @@ import (
 
 	"kith/actors/pb"
 	"kith/loadtest/irc"
-	"kith/storage"
 )
 
 const (
@@ -33,26 +31,15 @@ const (
 	threeYears        = 3 * 365 * 24 * time.Hour
 )
 
-// A gatedIndex is an index whose writing can be held up, so that its cost can be measured apart from that of messages.
-type gatedIndex struct {
-	*storage.Scratch
-	gate sync.Mutex
-}
-
-// Damaged waits for the gate. The host asks it before each piece of work.
-func (g *gatedIndex) Damaged() bool {
-	g.gate.Lock()
-	defer g.gate.Unlock()
-	return g.Scratch.Damaged()
-}
-
 // A search is a load of search in progress.
 type search struct {
 	*inProcess
-	texts []string
-	chats []uint64
-	sent  int    // messages so far, without the first two
-	gone  uint64 // seq of the second message
+	texts  []string
+	chats  []uint64
+	words  []string // as ranked returns them
+	counts map[string]int
+	sent   int    // messages so far, without the first two
+	gone   uint64 // seq of the second message
 }
 
 // Search measures the index of messages and searches in it. Its server runs in this process.
@@ -181,10 +168,10 @@ func (s *search) rush(ctx context.Context, r *SearchReport) error {
 // messages outside of the index as it can have.
 func (s *search) trickle(ctx context.Context, r *SearchReport) error {
 	for range trickles {
-		s.index.gate.Lock()
+		s.indexHeld.Store(true)
 		err := s.write(ctx, trickle*len(s.chats), func() {})
 		before, unknown := ownUsage()
-		s.index.gate.Unlock()
+		s.indexHeld.Store(false)
 		err = errors.Join(err, unknown, s.indexed(ctx))
 		after, unknown := ownUsage()
 		if err = errors.Join(err, unknown); err != nil {
@@ -232,7 +219,8 @@ func (s *search) ranked() (words []string, counts map[string]int) {
 
 // seek measures the first pages of searches.
 func (s *search) seek(ctx context.Context, r *SearchReport) error {
-	words, _ := s.ranked()
+	s.words, s.counts = s.ranked()
+	words := s.words
 	const anyNumber = -1
 	for _, one := range []struct {
 		name   string
@@ -270,8 +258,7 @@ func (s *search) seek(ctx context.Context, r *SearchReport) error {
 
 // count reads all pages of a word, and compares them with what was sent.
 func (s *search) count(_ context.Context, r *SearchReport) error {
-	words, counts := s.ranked()
-	word := words[len(words)/100]
+	word, counts := s.words[len(s.words)/100], s.counts
 	req := &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: `"` + word + `"`}, Limit: 50}
 	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()
 	for more := true; more; more = req.Cursor != "" {

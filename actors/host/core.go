@@ -86,6 +86,8 @@ type Config struct {
 	Followers map[string]Follower
 	// Index has the rows of the follower that keeps an index; nil: the node has none.
 	Index IndexStore
+	// IndexHeld, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
+	IndexHeld func() bool
 	// Adviser answers their questions to other servers; nil: all are refused.
 	Adviser Adviser
 

@@ -171,11 +171,23 @@ func (h *Host) index(ctx context.Context) {
 		case <-h.indexer.hurry:
 		}
 		began := time.Now()
-		more := h.IndexSome()
+		more := (h.IndexHeld == nil || !h.IndexHeld()) && h.IndexSome()
 		if rest = indexRest * time.Since(began); !more {
 			rest = max(rest, indexEvery)
 		}
 	}
+}
+
+// AwaitIndex waits until the index, if there is one, has taken in what is durable now: then it has no words that were deleted before.
+func (h *Host) AwaitIndex(ctx context.Context) error {
+	for wanted := h.followers.written.Load(); h.indexer != nil && h.indexer.come.Load().Commit < wanted; {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(indexEvery / 10):
+		}
+	}
+	return nil
 }
 
 // actors is the Scheduler of a Host.

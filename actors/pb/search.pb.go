@@ -1282,6 +1282,7 @@ type SearchEffort struct {
 	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`     // Of the index.
 	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"` // Messages that the index has named, but that were not wanted.
 	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`   // Messages that are not in the index yet.
+	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`   // Of all these, and of the messages that were found.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1333,6 +1334,13 @@ func (x *SearchEffort) GetMisses() uint32 {
 func (x *SearchEffort) GetFresh() uint32 {
 	if x != nil {
 		return x.Fresh
+	}
+	return 0
+}
+
+func (x *SearchEffort) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
 	}
 	return 0
 }
@@ -1676,11 +1684,12 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
 	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12-\n" +
 	"\x06effort\x18\x03 \x01(\v2\x15.kith.v1.SearchEffortR\x06effort\x12\x1c\n" +
-	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"P\n" +
+	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"f\n" +
 	"\fSearchEffort\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\rR\x04rows\x12\x16\n" +
 	"\x06misses\x18\x02 \x01(\rR\x06misses\x12\x14\n" +
-	"\x05fresh\x18\x03 \x01(\rR\x05fresh\"=\n" +
+	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"R\n" +
 	"\x11RateDialogRequest\x12'\n" +

@@ -455,6 +455,7 @@ func (m *SearchEffort) CloneVT() *SearchEffort {
 	r.Rows = m.Rows
 	r.Misses = m.Misses
 	r.Fresh = m.Fresh
+	r.Bytes = m.Bytes
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1674,6 +1675,11 @@ func (m *SearchEffort) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Bytes != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Bytes))
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.Fresh != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Fresh))
 		i--
@@ -2338,6 +2344,9 @@ func (m *SearchEffort) SizeVT() (n int) {
 	}
 	if m.Fresh != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Fresh))
+	}
+	if m.Bytes != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Bytes))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5068,6 +5077,25 @@ func (m *SearchEffort) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Fresh |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Bytes", wireType)
+			}
+			m.Bytes = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Bytes |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

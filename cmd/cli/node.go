@@ -140,7 +140,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry)); err != nil {
 		return nil, err
 	}
-	n.purger = newPurger(config, n.db, n.index, log)
+	n.purger = newPurger(config, n.db, n.purgeIndex, log)
 	n.erased = &erasureList{webhooks: n.outbound, data: config.DataDir, backups: n.backups, db: n.db, purger: n.purger, log: log}
 	n.host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.db, Listener: hub, Adviser: n.erased, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,

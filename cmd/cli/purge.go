@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -31,7 +30,7 @@ const (
 // neither put a purge off nor cause one.
 type purger struct {
 	db    *storage.DB
-	index *storage.Scratch // it has the words of messages; nil: there is none
+	index func(context.Context) error // purges the search index, which has the words of messages
 	every time.Duration
 	path  string
 	now   func() time.Time
@@ -45,7 +44,7 @@ type purger struct {
 }
 
 // newPurger continues where the last server was. For a new or restored store the first period begins now.
-func newPurger(config Config, db *storage.DB, index *storage.Scratch, log *slog.Logger) *purger {
+func newPurger(config Config, db *storage.DB, index func(context.Context) error, log *slog.Logger) *purger {
 	p := &purger{db: db, index: index, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, purgedFile), now: time.Now, log: log}
 	text, _ := keyfile.Read(p.path) // Then it is not known.
 	var incarnation uint64
@@ -120,8 +119,8 @@ func (p *purger) due() time.Time {
 
 func (p *purger) purge(ctx context.Context) (took time.Duration, err error) {
 	began, since := p.now(), steady()
-	if err = p.db.Purge(ctx); p.index != nil {
-		err = errors.Join(err, p.index.Purge(ctx))
+	if err = p.db.Purge(ctx); err == nil {
+		err = p.index(ctx)
 	}
 	if took = steady().Sub(since); err != nil {
 		return took, err

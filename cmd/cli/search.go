@@ -134,3 +134,11 @@ func (n *node) indexStore() host.IndexStore {
 	}
 	return n.index
 }
+
+// purgeIndex removes the words of deleted messages from the files of the index.
+func (n *node) purgeIndex(ctx context.Context) error {
+	if err := n.host.AwaitIndex(ctx); err != nil || n.index == nil {
+		return err
+	}
+	return n.index.Purge(ctx)
+}

@@ -96,6 +96,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A scanner gives no verdict, so only their owners can fetch new files."}
 
+      - alert: KithSearchBehind
+        expr: kith_index_behind_seconds > 600 or kith_index_built_ratio < 1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Searches miss messages, because the index does not catch up. Run kith search."}
+
       - alert: KithPanics
         expr: increase(kith_host_panics_total[1h]) + increase(kith_gateway_panics_total[1h]) + increase(kith_http_panics_total[1h]) > 0
         labels: {severity: warning}

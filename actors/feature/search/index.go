@@ -182,12 +182,12 @@ func (p *postings) add(term []byte, seq uint64) {
 	p.all[i].set.add(byte(seq))
 }
 
-// lookUp returns, for each block in [first, first+len(sets)), the messages that have a term which a word finds.
-func lookUp(v *entity.View, w *word, first uint64, sets []offsets) {
+// lookUp adds to the sets of the blocks from first on the messages with a term that a word finds. It returns how many bytes it has read.
+func lookUp(v *entity.View, w *word, first uint64, sets []offsets) (bytes uint64) {
 	shelf := shelfOf(w.term)
 	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, first+uint64(len(sets))), func(key, row []byte) {
 		set := &sets[binary.BigEndian.Uint64(key[1:])-first]
-		for len(row) > 0 {
+		for bytes += uint64(len(row)); len(row) > 0; {
 			term, rest := row[1:1+row[0]], row[1+row[0]:]
 			count := int(rest[0]) + 1
 			if w.finds(term) {
@@ -198,4 +198,5 @@ func lookUp(v *entity.View, w *word, first uint64, sets []offsets) {
 			row = rest[1+count:]
 		}
 	})
+	return bytes
 }

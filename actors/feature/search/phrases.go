@@ -54,8 +54,7 @@ func parsePhrases(typed string, m manner) (*phrases, error) {
 		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxSoughtWords, maxSoughtChars)
 	}
 	p := &phrases{}
-	quotes := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "«", `"`, "»", `"`, "「", `"`, "」", `"`)
-	for i, part := range strings.Split(quotes.Replace(typed), `"`) {
+	for i, part := range strings.Split(strings.Map(plainQuotes, typed), `"`) {
 		if i%2 == 1 {
 			p.add(part, nil)
 			continue
@@ -65,6 +64,13 @@ func parsePhrases(typed string, m manner) (*phrases, error) {
 		}
 	}
 	return p, nil
+}
+
+func plainQuotes(r rune) rune {
+	if strings.ContainsRune("“”„«»「」", r) {
+		return '"'
+	}
+	return r
 }
 
 // add adds a phrase. Its last word is compared in a manner, unless that is nil.

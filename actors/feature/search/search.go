@@ -48,6 +48,8 @@ const (
 	pageRows   = 32 << 10
 	pageMisses = 4000
 	pageFresh  = 8000
+	// pageBytes ends a search in hundreds of dialogs that are full of long texts, after about half a second.
+	pageBytes = 4 * walkBytes
 	// Each conversation may read so much, whatever the others have read.
 	leastRows   = 16
 	leastMisses = 16
@@ -64,6 +66,9 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 			// After an error the user is no longer a member, or the conversation is damaged. The others can be searched.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
 				p.add(said)
+			}
+			if p.bytes > pageBytes {
+				return 0, entity.Errorf(entity.TooLarge, "this search would read too much; choose a shorter time, or search in one conversation")
 			}
 		}
 		return next, nil
@@ -123,6 +128,7 @@ type page struct {
 	found        []*pb.FoundMessage // in order; one more than the limit, if there are more
 	stopped      *pb.FoundMessage   // the latest place at which a conversation has given up
 	rows, misses uint32             // that were read
+	bytes        uint64
 	unindexed    uint64
 }
 
@@ -137,7 +143,9 @@ func latestFirst(a, b *pb.FoundMessage) int {
 // partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
 // read nothing but their last event.
 func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
-	req := &pb.SearchPartRequest{ConversationId: id, Sought: p.sought.CloneVT(), Forgive: p.from.stage == forgiving, Limit: uint32(p.limit) + 1}
+	req := &pb.SearchPartRequest{ConversationId: id, Forgive: p.from.stage == forgiving, Limit: uint32(p.limit) + 1}
+	s := p.sought // A clone would copy its unknown fields for each dialog.
+	req.Sought = &pb.Sought{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind}
 	req.Most = &pb.SearchEffort{
 		Rows:   max(leastRows, (pageRows-min(p.rows, pageRows))/2),
 		Misses: max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, 8))),
@@ -160,7 +168,8 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 }
 
 func (p *page) add(part *pb.SearchPartResponse) {
-	p.rows, p.misses, p.unindexed = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.unindexed+part.Unindexed
+	p.rows, p.misses, p.bytes = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.bytes+part.Effort.Bytes
+	p.unindexed += part.Unindexed
 	p.found = append(p.found, part.Found...)
 	slices.SortStableFunc(p.found, latestFirst)
 	p.found = p.found[:min(len(p.found), p.limit+1)]

@@ -15,6 +15,8 @@ const (
 	mostBlocks  = 512
 	// blockReads is the most rows that the messages of one block can cost: each is read with its author and its readers.
 	blockReads = 7 * blockSeqs
+	// walkBytes is after how many bytes a walk ends. 16 MiB: one word in several million usual messages.
+	walkBytes = 16 << 20
 )
 
 // A walk goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
@@ -64,6 +66,7 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 				return false
 			}
 		}
+		w.effort.Bytes += uint64(len(body))
 		if w.effort.Fresh++; w.author == 0 || author == w.author {
 			if c := contentIn(body); c != nil && hasKind(c, w.kind) {
 				if _, has := w.phrases.in(textOf(c)); has {
@@ -131,7 +134,7 @@ func (w *walk) having(words []word, first, end uint64) []offsets {
 		if i > 0 {
 			sets = make([]offsets, len(all))
 		}
-		lookUp(w.v, &words[i], first, sets)
+		w.effort.Bytes += lookUp(w.v, &words[i], first, sets)
 		for b := range all {
 			all[b].keep(sets[b])
 		}
@@ -145,7 +148,7 @@ func (w *walk) having(words []word, first, end uint64) []offsets {
 // tired reports whether the walk must not begin another block. It ends only between two blocks, so that its end does not
 // point at a message which the reader may not see.
 func (w *walk) tired() bool {
-	return w.begun && (w.effort.Misses >= w.most.Misses || w.v.ReadsLeft() < blockReads)
+	return w.begun && (w.effort.Misses >= w.most.Misses || w.effort.Bytes >= walkBytes || w.v.ReadsLeft() < blockReads)
 }
 
 // stop gives up, unless there is no message in [from, last] anyway. It reports whether the walk goes on.

@@ -47,6 +47,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		if v.Happened(e).UnixMilli() < sought.Since {
 			return false
 		}
+		w.effort.Bytes += uint64(sent.SizeVT() + readingBytes)
 		if found := show(v, e, sent.Content, phrases, sought); found != nil {
 			resp.Found = append(resp.Found, found)
 		} else {
@@ -63,6 +64,9 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	resp.Effort, resp.Unindexed = &w.effort, w.unindexed
 	return resp, nil
 }
+
+// readingBytes is what it costs to read a message through the Reach, as bytes of text that take as long.
+const readingBytes = 512
 
 // nobody is the number of an author who was never a member. They are looked for like a member who has not written,
 // because the reply must not say who the members are.

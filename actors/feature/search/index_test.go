@@ -1,0 +1,347 @@
+package search_test
+
+import (
+	"crypto/sha256"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+var games = flag.Int("games", 2, "number of random games in TestSearchFindsWhatHistoryShows")
+
+// A game is people who write, edit, delete, leave and come back at random, on a node that loses its power and its index.
+type game struct {
+	*node
+	rng    *rand.Rand
+	groups []uint64
+	said   []said
+}
+
+// A said is a message, with a word that no other one has or had.
+type said struct {
+	in, seq  uint64
+	by, word string
+}
+
+var (
+	players    = []string{"ann", "bob", "cat"} // Ann owns the groups, and never leaves.
+	vocabulary = strings.Fields("tide tide tide boat boat gull net oar 港 лодка")
+)
+
+// History is the oracle: it shares nothing with search but the Reach.
+func TestSearchFindsWhatHistoryShows(t *testing.T) {
+	for seed := range uint64(*games) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			g := &game{node: newNode(t, "step_reads", 2000+int(seed%2)*8000), rng: rand.New(rand.NewPCG(seed, 0))}
+			g.groups = []uint64{g.group(players...), g.group(players...), g.group(players...)}
+			for round := 0; round < 3 && !t.Failed(); round++ {
+				for range 700 {
+					g.act()
+				}
+				g.settle()
+				g.catchUp()
+				g.compare()
+			}
+		})
+	}
+}
+
+func (g *game) text() (content *pb.Content, word string) {
+	g.requests++
+	words := []string{fmt.Sprintf("only%dx", g.requests)}
+	for range 3 {
+		words = append(words, vocabulary[g.rng.IntN(len(vocabulary))])
+	}
+	return text(strings.Join(words, " ")), words[0]
+}
+
+// act does something. Much of it is refused, which changes nothing.
+func (g *game) act() {
+	who, in := players[g.rng.IntN(len(players))], g.groups[min(g.rng.IntN(5), 2)]
+	old := said{in: in, by: who}
+	if len(g.said) > 0 {
+		old = g.said[g.rng.IntN(len(g.said))]
+	}
+	content, word := g.text()
+	switch dice := g.rng.IntN(1000); {
+	case dice < 3:
+		g.cutPower()
+	case dice < 4:
+		g.must(g.host.RebuildIndex())
+	case dice < 30:
+		g.host.IndexSome()
+	case dice < 35:
+		g.host.Tick() // It shortens the journal.
+	case dice < 38:
+		_, _ = g.try("ann", &pb.SetAutoDeleteRequest{ConversationId: in, Seconds: uint32(g.rng.IntN(2)) * 86400})
+	case dice < 40:
+		g.skip(25 * time.Hour)
+	case dice < 45:
+		_, _ = g.try(players[1+g.rng.IntN(2)], &pb.LeaveRequest{ConversationId: in})
+	case dice < 70:
+		_, _ = g.try(who, &pb.JoinRequest{ConversationId: in})
+	case dice < 90:
+		_, _ = g.try(who, &pb.DeleteRequest{ConversationId: old.in, Seqs: []uint64{old.seq}})
+	case dice < 120:
+		_, _ = g.try("ann", &pb.RevokeRequest{ConversationId: old.in, Seq: old.seq})
+	case dice < 150:
+		if _, err := g.try(old.by, &pb.EditRequest{ConversationId: old.in, Seq: old.seq, Content: content}); err == nil {
+			g.said = append(g.said, said{old.in, old.seq, old.by, word})
+		}
+	default:
+		if sent, err := g.try(who, &pb.SendRequest{ConversationId: in, Content: content}); err == nil {
+			g.said = append(g.said, said{in, sent.(*pb.SendResponse).Seq, who, word})
+		}
+	}
+}
+
+// history returns the messages that somebody can scroll to in their dialogs.
+func (g *game) history(who string) (all []*pb.FoundMessage) {
+	for _, d := range do[*pb.ListDialogsResponse](g.node, who, &pb.ListDialogsRequest{}).Dialogs {
+		for after, more := uint64(0), true; more; {
+			page := do[*pb.HistoryResponse](g.node, who, &pb.HistoryRequest{ConversationId: d.ConversationId, Where: &pb.HistoryRequest_After{After: after}, Limit: 100})
+			for _, e := range page.Events {
+				var sent pb.MessageSent
+				if after = e.Seq; e.Type == 0x10 && proto.Unmarshal(e.Body, &sent) == nil && sent.Content != nil {
+					all = append(all, &pb.FoundMessage{ConversationId: d.ConversationId, Seq: e.Seq, At: e.At, By: e.By, Excerpt: sent.Content.GetText().Text})
+				}
+			}
+			more = page.MoreAfter
+		}
+	}
+	return all
+}
+
+func (g *game) compare() {
+	for _, who := range players {
+		all := g.history(who)
+		middle := g.host.Now().UnixMilli()
+		if len(all) > 0 {
+			middle = all[len(all)/2].At
+		}
+		for _, sought := range []*pb.Sought{
+			{Words: "gull net"}, {Words: `"oar лодка"`}, {Words: "港 oar", From: "bob"}, {Words: "oar gull", Before: middle}, {Words: "oar gull", Since: middle},
+			{Words: `"` + g.said[g.rng.IntN(len(g.said))].word + `"`}, {Words: `"boat tide gull"`},
+		} {
+			g.compareOne(who, sought, all)
+		}
+	}
+	for _, s := range g.said {
+		if !g.stands(s.in, s.seq, s.word) && g.indexHas(s.word) {
+			g.Errorf("the index still has %s", s.word)
+		}
+	}
+}
+
+func (g *game) compareOne(who string, sought *pb.Sought, all []*pb.FoundMessage) {
+	wanted := strings.Fields(sought.Words)
+	if sought.Words[0] == '"' {
+		wanted = []string{strings.Trim(sought.Words, `"`)}
+	}
+	want := map[string]bool{}
+	for _, m := range all {
+		lacks := func(words string) bool { return !strings.Contains(" "+m.Excerpt+" ", " "+words+" ") }
+		if !slices.ContainsFunc(wanted, lacks) && (sought.From == "" || m.By == sought.From) && m.At >= sought.Since && (sought.Before == 0 || m.At < sought.Before) {
+			want[m.Excerpt] = true
+		}
+	}
+	found, last, _ := g.findAll(who, 0, sought, uint32(1+g.rng.IntN(30)))
+	got := map[string]bool{}
+	for i, m := range found {
+		if got[m.Excerpt] || i > 0 && m.At > found[i-1].At {
+			g.Errorf("%s finds %v twice or out of order with %v", who, m, sought)
+		}
+		got[m.Excerpt] = true
+	}
+	if !maps.Equal(got, want) || last.Unindexed > 0 {
+		g.Errorf("%s finds %d messages with %v, and %d are not indexed; the history has %d", who, len(got), sought, last.Unindexed, len(want))
+	}
+}
+
+func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann", "bob")
+	secret := n.say("ann", in, 1, "the secret")
+	n.say("ann", in, 40, "tide")
+	n.catchUp()
+	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: secret})
+	n.say("ann", in, 1, "just now")
+	if status, _ := n.host.IndexStatus(); !n.indexHas("secret") || status.Behind == 0 {
+		t.Fatalf("the index is not behind: %+v", status)
+	}
+	n.wantFound("bob", "secret", 0)
+	n.wantFound("bob", "just now", 1)
+
+	for range 124 { // The more dialogs, the less is read in each log.
+		n.group("bob")
+	}
+	n.say("ann", in, 1, "kingfisher")
+	n.say("ann", in, 100, "tide")
+	if found, last, _ := n.findAll("bob", 0, &pb.Sought{Words: "kingfisher"}, 0); len(found) > 0 || last.Unindexed == 0 {
+		t.Errorf("bob finds %v, and %d are not indexed", found, last.Unindexed)
+	}
+	n.catchUp()
+	n.wantFound("bob", "kingfisher", 1)
+	if status, _ := n.host.IndexStatus(); n.indexHas("secret") || status.Behind != 0 {
+		t.Errorf("the index has not caught up: %+v", status)
+	}
+}
+
+func TestAnIndexThatHasMissedEventsIsBuiltAnew(t *testing.T) {
+	for name, miss := range map[string]func(n *node, revoke func()){
+		"the node has run without it": func(n *node, revoke func()) {
+			n.stop()
+			n.start(false)
+			revoke()
+			n.stop()
+			n.start(true)
+		},
+		"it has come back from an old copy": func(n *node, revoke func()) {
+			view := n.index.Snapshot()
+			old := rowsOf(n, view)
+			n.must(view.Close())
+			revoke()
+			n.catchUp()
+			n.host.Tick()
+			n.say("ann", n.group("ann"), 1, "The journal is shorter after this.")
+			n.must(n.index.Commit(old))
+			n.stop()
+			n.start(true)
+		},
+		"the log has lost the change": func(n *node, revoke func()) {
+			revoke()
+			n.say("ann", do[*pb.ListDialogsResponse](n, "ann", &pb.ListDialogsRequest{}).Dialogs[0].ConversationId, 1, "The last event of a log stays.")
+			n.skip(40 * 24 * time.Hour)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t)
+			in := n.group("ann")
+			secret := n.say("ann", in, 1, "the secret")
+			n.say("ann", in, 40, "tide")
+			n.catchUp()
+			miss(n, func() { do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: secret}) })
+			if n.catchUp(); n.indexHas("secret") || !n.indexHas("tide") {
+				t.Error("the index is not that of the log")
+			}
+		})
+	}
+}
+
+func TestARestartContinuesTheIndex(t *testing.T) {
+	n := newNode(t)
+	n.say("ann", n.group("ann"), 40, "tide")
+	n.catchUp()
+	n.cutPower()
+	if status, _ := n.host.IndexStatus(); status.Built != 1 {
+		t.Errorf("the index is built anew: %+v", status)
+	}
+}
+
+func TestExpiredBlocksLeaveTheIndex(t *testing.T) {
+	n := newNode(t, "message_life", 48*time.Hour)
+	in := n.group("ann")
+	last := n.say("ann", in, 800, "ebb")
+	n.skip(24 * time.Hour)
+	n.say("ann", in, 40, "flood")
+	n.catchUp()
+	for n.skip(30 * time.Hour); n.stands(in, last, "ebb"); { // They expire in pages.
+		n.skip(time.Second)
+	}
+	if n.catchUp(); n.indexHas("ebb") {
+		t.Error("the index has words that have expired")
+	}
+	n.wantFound("ann", "flood", 40)
+}
+
+// Whoever has a word in hundreds of posts that somebody may not read must not change what that person gets.
+func TestPostsForOthersChangeNoPage(t *testing.T) {
+	pages := func(hidden string) string {
+		n := newNode(t)
+		in := do[*pb.CreateTribeResponse](n, "ann", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
+		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
+		n.say("ann", in, 1, "a kingfishes")
+		for range 600 {
+			do[*pb.SendResponse](n, "ann", &pb.SendRequest{ConversationId: in, Content: text(hidden), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+		}
+		n.settle()
+		n.catchUp()
+		found, last, count := n.findAll("bob", 0, &pb.Sought{Words: "kingfisher"}, 0)
+		return fmt.Sprint(len(found), last.Forgiven, last.Unindexed, count)
+	}
+	if with, without := pages("kingfisher"), pages("heron"); with != without || !strings.HasPrefix(with, "1 ") {
+		t.Errorf("bob gets %s with hidden posts that have the word, and %s without", with, without)
+	}
+}
+
+func TestPeopleWithMoreDialogsThanOneRequestAsksFindAll(t *testing.T) {
+	n := newNode(t, "query_asks", 200)
+	for range 120 {
+		n.say("ann", n.group("ann"), 1, "kingfisher")
+	}
+	n.wantFound("ann", "kingfisher", 120)
+	n.wantFound("ann", "kingfsher", 120)
+	found := map[uint64]bool{}
+	for req, more := (&pb.SearchNamesRequest{Words: "wal"}), true; more; more = req.Cursor != "" {
+		page := do[*pb.SearchNamesResponse](n, "ann", req)
+		for _, c := range page.Conversations {
+			found[c.ConversationId] = true
+		}
+		req.Cursor = page.Cursor
+	}
+	if len(found) != 120 {
+		t.Errorf("ann finds %d of 120 groups", len(found))
+	}
+}
+
+func TestDamageThatASearchMeetsEndsTheIndex(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann")
+	for i := range 600 { // Enough for several blocks of a table, so that the start reads another one.
+		n.say("ann", in, 1, fmt.Sprintf("ask %x", sha256.Sum256(fmt.Append(nil, i))))
+	}
+	n.catchUp()
+	n.must(n.index.Purge(t.Context()))
+	n.stop()
+	names, err := n.disk.List("index")
+	n.must(err)
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".sst") }) {
+		f, err := n.disk.OpenReadWrite("index/"+name, vfs.WriteCategoryUnspecified)
+		n.must(err)
+		_, err = f.WriteAt([]byte("damage"), 10)
+		n.must(errors.Join(err, f.Close()))
+	}
+	n.start(true)
+	refused := 0
+	for _, first := range "0123456789abcdef" {
+		if _, err := n.try("ann", &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: string(first)}}); err != nil {
+			refused++
+		}
+	}
+	if n.catchUp(); refused == 0 || n.index.Damaged() {
+		t.Fatalf("%d searches have met the damage, and it is still there: %v", refused, n.index.Damaged())
+	}
+	n.wantFound("ann", "ask", 600)
+}
+
+func TestASearchInMegabytesOfLongTextsEnds(t *testing.T) {
+	n := newNode(t, "max_text_utf16", 16<<10)
+	for range 140 {
+		n.say("ann", n.group("ann"), 30, strings.Repeat(".", 16<<10))
+	}
+	if _, err := n.try("ann", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: "tide"}}); err == nil || entity.Public(err).Code != entity.TooLarge {
+		t.Errorf("the search ends with %v", err)
+	}
+}
