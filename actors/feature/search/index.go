@@ -68,9 +68,8 @@ func update(v *entity.View, news entity.News) (writes []entity.Write, more bool)
 		if !known { // The index is further behind than the log keeps changes.
 			return []entity.Write{{Key: []byte{0}, End: []byte{shelves + 1}}}, true
 		}
-		if to = min(to, through); from <= to {
-			blocks[from/blockSeqs], blocks[to/blockSeqs] = true, true
-			writes = dropBlocks(writes, from/blockSeqs+1, to/blockSeqs)
+		for b := from / blockSeqs; from <= through && b <= min(to, through)/blockSeqs; b++ {
+			blocks[b] = true
 		}
 	}
 	if news.Last >= through+maxFresh && v.Head().Seq >= through+maxFresh {
@@ -92,7 +91,7 @@ func update(v *entity.View, news entity.News) (writes []entity.Write, more bool)
 	return writes, more
 }
 
-// changedBy returns the messages that an event has changed. All between the first and the last one are gone.
+// changedBy returns the range of messages that an event has changed.
 func changedBy(e *entity.Event) (from, to uint64, known bool) {
 	if e == nil {
 		return 0, 0, false
@@ -106,14 +105,6 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 		return body.From, body.Through, true
 	}
 	return 0, 0, false
-}
-
-// dropBlocks adds the writes that delete the blocks in [from, before).
-func dropBlocks(writes []entity.Write, from, before uint64) []entity.Write {
-	for shelf := byte(0); from < before && shelf < shelves; shelf++ {
-		writes = append(writes, entity.Write{Key: blockKey(shelf, from), End: blockKey(shelf, before)})
-	}
-	return writes
 }
 
 // computeBlock returns the rows of a block with the messages up to a seq. A shelf without terms has none.

@@ -177,6 +177,7 @@ func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
 	n.say("ann", in, 40, "tide")
 	n.catchUp()
 	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: secret})
+	n.host.Tick() // It must not shorten the journal.
 	n.say("ann", in, 1, "just now")
 	if status, _ := n.host.IndexStatus(); !n.indexHas("secret") || status.Behind == 0 {
 		t.Fatalf("the index is not behind: %+v", status)
@@ -283,6 +284,24 @@ func TestPostsForOthersChangeNoPage(t *testing.T) {
 	}
 	if with, without := pages("kingfisher"), pages("heron"); with != without || !strings.HasPrefix(with, "1 ") {
 		t.Errorf("bob gets %s with hidden posts that have the word, and %s without", with, without)
+	}
+}
+
+func TestAPageEndsWhereOneConversationHasGivenUp(t *testing.T) {
+	n := newNode(t)
+	var groups []uint64
+	for range 8 {
+		groups = append(groups, n.group("ann"))
+	}
+	for _, in := range []uint64{groups[1], groups[0]} {
+		n.say("ann", in, 1, "high tide")
+		n.skip(time.Second)
+	}
+	n.say("ann", groups[0], 1100, "tide high")
+	n.catchUp()
+	found, _, pages := n.findAll("ann", 0, &pb.Sought{Words: `"high tide"`}, 0)
+	if len(found) != 2 || found[0].ConversationId != groups[0] || pages < 2 {
+		t.Errorf("ann finds %v in %d pages", found, pages)
 	}
 }
 
