@@ -177,7 +177,6 @@ func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
 	n.say("ann", in, 40, "tide")
 	n.catchUp()
 	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: secret})
-	n.host.Tick() // It must not shorten the journal.
 	n.say("ann", in, 1, "just now")
 	if status, _ := n.host.IndexStatus(); !n.indexHas("secret") || status.Behind == 0 {
 		t.Fatalf("the index is not behind: %+v", status)
@@ -200,8 +199,13 @@ func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
 	}
 }
 
-func TestAnIndexThatHasMissedEventsIsBuiltAnew(t *testing.T) {
+func TestAnIndexMissesNoRevocation(t *testing.T) {
 	for name, miss := range map[string]func(n *node, revoke func()){
+		"it is behind while the journal is shortened": func(n *node, revoke func()) {
+			revoke()
+			n.host.Tick()
+			n.group("ann")
+		},
 		"the node has run without it": func(n *node, revoke func()) {
 			n.stop()
 			n.start(false)
@@ -293,6 +297,8 @@ func TestAPageEndsWhereOneConversationHasGivenUp(t *testing.T) {
 	for range 8 {
 		groups = append(groups, n.group("ann"))
 	}
+	slices.Sort(groups)
+	slices.Reverse(groups) // The one that gives up is asked last.
 	for _, in := range []uint64{groups[1], groups[0]} {
 		n.say("ann", in, 1, "high tide")
 		n.skip(time.Second)
