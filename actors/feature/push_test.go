@@ -372,10 +372,16 @@ func TestPostsAndAnswersReachOnlyTheirReaders(t *testing.T) {
 	p.run("cat", "Groups.Join", "conversation_id: %d", club)
 	p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "not for bob"}} readers {kind: CHOSEN user_ids: "cat"}`, club)
 	p.want("a post for others")
-	p.say("ann", club, "caves")
+	caves := p.say("ann", club, "caves")
 	p.want("a post", "Paddlers|Ann Lee: caves")
+	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", club, caves)
+	p.want("it is no longer for him", takenBack)
 	p.say("ann", club, "@bob look")
 	p.want("a mention", "Paddlers|You were mentioned")
+	p.run("bob", "Privacy.Block", `user_id: "cat"`)
+	p.say("cat", club, "@bob hello?")
+	p.say("cat", club, "hello?")
+	p.want("of somebody whom he has blocked")
 	post := p.say("bob", club, "mine")
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", club, post).(*pb.OpenThreadResponse).ConversationId
 	p.say("ann", thread, "nice")
@@ -447,6 +453,16 @@ func TestANotificationIsTriedUntilItIsADayOld(t *testing.T) {
 	p.want("within the pause")
 	p.moveTime(time.Hour)
 	p.want("after it", takenBack)
+}
+
+func TestAFailedAttemptIsNotTakenBackUnlessItsMessageIsGone(t *testing.T) {
+	p := newPocket(t)
+	p.outcome = pb.SettlePushRequest_FAILED
+	p.say("ann", p.direct, "hello")
+	p.want("the first attempt", "Ann Lee|hello")
+	p.run("bob", "Push.SetSettings", "settings {off: true}")
+	p.moveTime(time.Minute)
+	p.want("he wants none any more")
 }
 
 func TestADeviceThatNeverComesGetsOnePushAnHour(t *testing.T) {

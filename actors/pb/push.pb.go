@@ -1176,7 +1176,7 @@ type PushNews struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // New messages have seqs after this one,
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // and up to this one; 0: there are none.
-	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked, or have expired.
+	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked, have expired, or have other readers now.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1659,6 +1659,7 @@ type ComposePushResponse struct {
 	TokenTurn     uint64                 `protobuf:"varint,6,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
 	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // Stands for the tag where providers can read it.
 	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // Number of different ones that the device has or is owed.
+	Target        *PushTarget            `protobuf:"bytes,9,opt,name=target,proto3" json:"target,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1747,6 +1748,13 @@ func (x *ComposePushResponse) GetTags() uint32 {
 		return x.Tags
 	}
 	return 0
+}
+
+func (x *ComposePushResponse) GetTarget() *PushTarget {
+	if x != nil {
+		return x.Target
+	}
+	return nil
 }
 
 type SettlePushRequest struct {
@@ -2755,7 +2763,8 @@ type PushNotice struct {
 	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                   // Of its last change.
 	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"` // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
 	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                   // It waits, because the person seems to be there.
-	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                 // An attempt has no known end, so the device may show a later message than `shown`.
+	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                 // An attempt has no known end, so the device may show `chosen` instead.
+	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`              // Seq of the message that was to be sent when the notice last changed.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2851,6 +2860,13 @@ func (x *PushNotice) GetTried() bool {
 		return x.Tried
 	}
 	return false
+}
+
+func (x *PushNotice) GetChosen() uint64 {
+	if x != nil {
+		return x.Chosen
+	}
+	return 0
 }
 
 // PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
@@ -3081,7 +3097,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"1\n" +
 	"\x12ComposePushRequest\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\xbb\x02\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\xe8\x02\n" +
 	"\x13ComposePushResponse\x12+\n" +
 	"\x06notice\x18\x01 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12=\n" +
 	"\fnotification\x18\x02 \x01(\v2\x19.kith.v1.PushNotificationR\fnotification\x12\x16\n" +
@@ -3091,7 +3107,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"token_turn\x18\x06 \x01(\x04R\ttokenTurn\x12!\n" +
 	"\fcollapse_key\x18\a \x01(\tR\vcollapseKey\x12\x12\n" +
-	"\x04tags\x18\b \x01(\rR\x04tags\"\xd1\x02\n" +
+	"\x04tags\x18\b \x01(\rR\x04tags\x12+\n" +
+	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\"\xd1\x02\n" +
 	"\x11SettlePushRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
@@ -3181,7 +3198,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\treminders\x18\x04 \x01(\rR\treminders\x12\x1d\n" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
-	"\aends_at\x18\x06 \x01(\x03R\x06endsAt:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xe6\x01\n" +
+	"\aends_at\x18\x06 \x01(\x03R\x06endsAt:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xfe\x01\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3192,7 +3209,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04turn\x18\x06 \x01(\x04R\x04turn\x12\x17\n" +
 	"\aowed_at\x18\a \x01(\x03R\x06owedAt\x12\x12\n" +
 	"\x04held\x18\b \x01(\bR\x04held\x12\x14\n" +
-	"\x05tried\x18\t \x01(\bR\x05tried\"\x97\x01\n" +
+	"\x05tried\x18\t \x01(\bR\x05tried\x12\x16\n" +
+	"\x06chosen\x18\n" +
+	" \x01(\x04R\x06chosen\"\x97\x01\n" +
 	"\fPushRecalled\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\x83\f\n" +
@@ -3302,53 +3321,54 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	50, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
 	3,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
 	4,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
-	50, // 14: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
-	1,  // 15: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
-	53, // 16: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	52, // 17: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	53, // 18: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
-	2,  // 19: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	0,  // 20: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	50, // 21: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	5,  // 22: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	7,  // 23: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	9,  // 24: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	11, // 25: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	13, // 26: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	15, // 27: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
-	17, // 28: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
-	19, // 29: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
-	21, // 30: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
-	24, // 31: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	26, // 32: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
-	29, // 33: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	31, // 34: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	33, // 35: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
-	35, // 36: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	37, // 37: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	39, // 38: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	6,  // 39: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	8,  // 40: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	10, // 41: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	12, // 42: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	14, // 43: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	16, // 44: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	18, // 45: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	20, // 46: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	22, // 47: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
-	25, // 48: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	27, // 49: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
-	30, // 50: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	32, // 51: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	34, // 52: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
-	36, // 53: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	38, // 54: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	40, // 55: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	39, // [39:56] is the sub-list for method output_type
-	22, // [22:39] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	28, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
+	50, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
+	1,  // 16: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
+	53, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	52, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	53, // 19: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	2,  // 20: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
+	0,  // 21: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	50, // 22: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	5,  // 23: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	7,  // 24: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	9,  // 25: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	11, // 26: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	13, // 27: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	15, // 28: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
+	17, // 29: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
+	19, // 30: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
+	21, // 31: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
+	24, // 32: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	26, // 33: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
+	29, // 34: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	31, // 35: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	33, // 36: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
+	35, // 37: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	37, // 38: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	39, // 39: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	6,  // 40: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	8,  // 41: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	10, // 42: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	12, // 43: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	14, // 44: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	16, // 45: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
+	18, // 46: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
+	20, // 47: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
+	22, // 48: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	25, // 49: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	27, // 50: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	30, // 51: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	32, // 52: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	34, // 53: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	36, // 54: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	38, // 55: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	40, // 56: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	40, // [40:57] is the sub-list for method output_type
+	23, // [23:40] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }

@@ -567,6 +567,7 @@ func (m *ComposePushResponse) CloneVT() *ComposePushResponse {
 	r.TokenTurn = m.TokenTurn
 	r.CollapseKey = m.CollapseKey
 	r.Tags = m.Tags
+	r.Target = m.Target.CloneVT()
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -959,6 +960,7 @@ func (m *PushNotice) CloneVT() *PushNotice {
 	r.OwedAt = m.OwedAt
 	r.Held = m.Held
 	r.Tried = m.Tried
+	r.Chosen = m.Chosen
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2352,6 +2354,16 @@ func (m *ComposePushResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Target != nil {
+		size, err := m.Target.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x4a
+	}
 	if m.Tags != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Tags))
 		i--
@@ -3415,6 +3427,11 @@ func (m *PushNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Chosen != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Chosen))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.Tried {
 		i--
 		if m.Tried {
@@ -4045,6 +4062,10 @@ func (m *ComposePushResponse) SizeVT() (n int) {
 	if m.Tags != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Tags))
 	}
+	if m.Target != nil {
+		l = m.Target.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4448,6 +4469,9 @@ func (m *PushNotice) SizeVT() (n int) {
 	}
 	if m.Tried {
 		n += 2
+	}
+	if m.Chosen != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Chosen))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7596,6 +7620,42 @@ func (m *ComposePushResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Target", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Target == nil {
+				m.Target = &PushTarget{}
+			}
+			if err := m.Target.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10120,6 +10180,25 @@ func (m *PushNotice) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Tried = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Chosen", wireType)
+			}
+			m.Chosen = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Chosen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

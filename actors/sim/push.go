@@ -8,7 +8,7 @@ import (
 )
 
 // subscribe plans that a member registers one of a few tokens, which others may have, and the calls with which the gateway
-// then notifies them. A power cut may end it anywhere.
+// then begins to notify them. No provider answers, so reminders follow.
 func (d *driver) subscribe() {
 	if !d.choose(d.talks()) {
 		return
@@ -23,7 +23,6 @@ func (d *driver) subscribe() {
 		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",
 		P256Dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
 	}
-	notice := &pb.PushNotice{ConversationId: id, Through: last, Turn: 1}
 	for _, req := range []entity.Message{
 		&pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()},
 		&pb.GiveConsentRequest{Purpose: "push", Version: 1},
@@ -34,7 +33,6 @@ func (d *driver) subscribe() {
 		&pb.OwePushRequest{ConversationId: id, News: &pb.PushNews{Through: last, Deleted: d.one(2)}},
 		nil,
 		&pb.ComposePushRequest{DeviceId: who.Device},
-		&pb.SettlePushRequest{DeviceId: who.Device, Notice: notice, Outcome: pb.SettlePushRequest_Outcome(d.w.rng.IntN(4)), Seq: last},
 	} {
 		if req == nil {
 			d.pause()

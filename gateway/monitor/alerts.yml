@@ -74,6 +74,14 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Most events do not reach the webhook of {{ $labels.tenant }}. The console has its answers."}
 
+      - alert: KithPushFails
+        expr: >-
+          sum without (outcome) (rate(kith_push_attempts_total{outcome!~"accepted|gone"}[15m]))
+          / sum without (outcome) (rate(kith_push_attempts_total[15m])) > 0.5
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Most notifications of {{ $labels.tenant }} do not reach {{ $labels.provider }}. The label outcome says why."}
+
       - alert: KithFileStoreDown
         expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
         for: 6m

@@ -101,6 +101,11 @@ func (w *Worker) attempt(c *courier, release func()) *pb.SettlePushRequest {
 	if composed.GetNotice() == nil {
 		return nil
 	}
+	if to := composed.Target; c.lane.key != (laneKey{c.errand.tenant, to.Provider, to.Service}) {
+		// The device has another token now. Its provider must not use the room of this one, or spoil its name.
+		w.dispatch(c.errand.tenant, c.user, []*pb.PushTarget{to})
+		return nil
+	}
 	report := &pb.SettlePushRequest{DeviceId: c.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}
 	if composed.Notification == nil {
 		return report

@@ -84,6 +84,25 @@ func TestServicesThatHangDelayNobodyElse(t *testing.T) {
 	}
 }
 
+func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
+	old, other := newService(t, false), newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(old.URL))
+	id := w.direct("bob")
+	w.say(id, "first")
+	first := old.next()
+	w.register("bob", subscription(other.URL))
+	w.say(id, "second")
+	w.until("it is owed", func() bool { return len(w.queue("bob").Notices) == 1 })
+	first.reply(http.StatusCreated, "")
+	other.next().want(t, show, "second")
+	w.worker.mu.Lock()
+	defer w.worker.mu.Unlock()
+	if got := w.worker.couriers[errand{w.tenant, "bob", "phone"}].lane.key.service; "http://"+got != other.URL {
+		t.Errorf("the attempt is in the lane of %s, want %s", got, other.URL)
+	}
+}
+
 func TestABurstBecomesOneNotification(t *testing.T) {
 	s := newService(t, false)
 	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
@@ -147,22 +166,24 @@ func TestTheWaitLeavesYoungMessagesToTheNextRound(t *testing.T) {
 
 // BenchmarkPush is all that a message and its notification cost: the commits, the badge, encryption, TLS, and the service itself.
 func BenchmarkPush(b *testing.B) {
-	for _, dialogs := range []int{1, 100} {
+	const people = 100
+	for _, dialogs := range []int{1, 50} {
 		b.Run(fmt.Sprint("dialogs=", dialogs), func(b *testing.B) {
 			s := newService(b, true)
 			w := newWorld(b, Config{InsecureEndpoints: true}, s.trusted)
-			w.register("bob", subscription(s.URL))
-			id := w.direct("bob")
-			for i := range dialogs - 1 {
-				w.call("bob", &pb.OpenDirectRequest{UserId: fmt.Sprint("user", i)})
+			var directs []uint64
+			for i := range people {
+				user := fmt.Sprint("user", i)
+				w.register(user, subscription(s.URL+"/"+user))
+				for j := range dialogs - 1 {
+					w.call(user, &pb.OpenDirectRequest{UserId: fmt.Sprint("other", j)})
+				}
+				directs = append(directs, w.direct(user))
 			}
 			b.ReportAllocs()
 			before := cpuTime(b)
 			for i := 0; b.Loop(); i++ {
-				if i%500 == 0 {
-					w.call("bob", &pb.ConnectDeviceRequest{}) // Otherwise the device is slowed.
-				}
-				w.say(id, "hello")
+				w.say(directs[i%people], "hello")
 				s.next().reply(http.StatusCreated, "")
 			}
 			b.ReportMetric(float64((cpuTime(b)-before).Microseconds())/float64(b.N), "cpu-µs/push")

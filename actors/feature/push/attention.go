@@ -66,7 +66,7 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
 	sight, asked := seen[n.ConversationId]
 	switch {
 	case n.OwedAt != 0 || n.Shown == 0 || !asked:
-	case d.id == tx.Caller().Device && hasRead(tx, n, n.Shown, sight):
+	case d.id == tx.Caller().Device && hasRead(tx, n, sight):
 		d.remove(n)
 	case decide(tx, d, n, sight).takeBack:
 		d.mark(tx, n, false)

@@ -43,8 +43,10 @@ func look(v entity.Viewer, notices []*pb.PushNotice) sights {
 			}
 			ask.Through = max(ask.Through, n.Through)
 		}
-		if seq := cmp.Or(n.Post, n.Shown); seq != 0 && !slices.Contains(ask.Shown, seq) {
-			ask.Shown = append(ask.Shown, seq)
+		for _, seq := range mayShow(n) {
+			if !slices.Contains(ask.Shown, seq) {
+				ask.Shown = append(ask.Shown, seq)
+			}
 		}
 	}
 	seen := sights{}
@@ -63,18 +65,29 @@ type task struct {
 
 // decide compares what a device was sent with what the user can read now.
 func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) task {
-	gone := seen == nil || slices.Contains(seen.Gone, cmp.Or(n.Post, n.Shown))
 	if m := choose(v, n, seen); m != nil {
 		return task{show: m}
 	}
 	switch {
 	case n.Shown == 0 && !n.Tried:
-		return task{}
-	case !gone && hasRead(v, n, cmp.Or(n.Shown, n.Through), seen) && (!n.Tried || hasRead(v, n, n.Through, seen)):
+	case seen == nil || slices.ContainsFunc(mayShow(n), func(seq uint64) bool { return slices.Contains(seen.Gone, seq) }):
+		return task{takeBack: true}
+	case n.Shown != 0 && hasRead(v, n, seen):
 		// Browsers end a subscription whose pushes often show nothing.
 		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH, read: true}
 	}
-	return task{takeBack: gone || n.Tried && n.After < n.Through}
+	return task{}
+}
+
+// mayShow returns the seqs of the messages that a device may show for a notice.
+func mayShow(n *pb.PushNotice) (seqs []uint64) {
+	if seq := cmp.Or(n.Post, n.Shown); seq != 0 {
+		seqs = append(seqs, seq)
+	}
+	if n.Tried && n.Chosen != 0 {
+		seqs = append(seqs, n.Chosen)
+	}
+	return seqs
 }
 
 // choose returns the latest message of a notice of which the user wants to be notified now, or nil.
@@ -113,9 +126,9 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
 }
 
 // hasRead reports whether the user has read a notice's message, or has looked at its post.
-func hasRead(v entity.Viewer, n *pb.PushNotice, seq uint64, seen *pb.PushPeekResponse) bool {
+func hasRead(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	if n.Post == 0 {
-		return seen.GetRead() >= seq
+		return seen.GetRead() >= n.Shown
 	}
 	row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
 	return !row.GetUnread()
@@ -131,7 +144,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		return &pb.ComposePushResponse{}, nil
 	}
 	s, _ := settings.Get(v)
-	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn}
+	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
 	seen, address := look(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
 	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: n.Post}
 	switch todo := decide(v, d, n, seen); {

@@ -53,7 +53,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 
 	entity.FollowedBy(entity.Follower{
 		Name: "push", From: &pb.PushRegistered{}, Together: true,
-		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PushDue{}},
+		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}},
 	}),
 }}
 

@@ -68,6 +68,7 @@ func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 		n := notices[i]
 		switch todo := decide(tx, d, n, seen[req.ConversationId]); {
 		case todo.show != nil:
+			n.Chosen = todo.show.Seq
 			d.mark(tx, n, attends(tx))
 		case todo.takeBack || n.OwedAt != 0 && req.News.GetDeleted(): // An attempt may be on its way.
 			d.mark(tx, n, false)
@@ -224,10 +225,11 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 	switch {
 	case !ok || req.Notice == nil:
 		return &pb.SettlePushResponse{}, nil
-	case req.Outcome == pb.SettlePushRequest_DEAD && req.TokenTurn == d.token.Turn:
+	case req.TokenTurn != d.token.Turn: // The device has registered again meanwhile, and may have another queue.
+		return &pb.SettlePushResponse{More: d.next(tx) != nil}, nil
+	case req.Outcome == pb.SettlePushRequest_DEAD:
 		endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == d.id })
 		return &pb.SettlePushResponse{}, nil
-	case req.Outcome == pb.SettlePushRequest_DEAD: // The device has registered again meanwhile.
 	case req.Outcome == pb.SettlePushRequest_FAILED:
 		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, longestPause)
 		d.NotBefore = tx.Now().Add(max(asked, d.doubled(retryAfter))).UnixMilli()
