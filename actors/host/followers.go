@@ -198,7 +198,9 @@ func (fs *followers) released(stamp uint64) {
 		return // It has no events for them.
 	}
 	for _, f := range fs.all {
-		f.wake()
+		if !f.dormant() {
+			f.wake()
+		}
 	}
 }
 
