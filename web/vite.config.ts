@@ -23,7 +23,7 @@ export default defineConfig({
       output: {
         entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
         // What every visit needs is one file, which compresses better than thirty.
-        codeSplitting: { groups: [{ name: 'first', tags: ['$initial'], test: (id) => !id.endsWith('/worker.ts') }] },
+        codeSplitting: { groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/(worker|push\/notify)\.ts$/.test(id) }] },
       },
     },
   },

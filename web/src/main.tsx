@@ -24,6 +24,7 @@ import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';
 import './profiles/copy.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
+import { beginPush } from './push/own.ts';
 import { readRoute, route, toNearby, toPerson, toSettings, toTribe } from './route.ts';
 import { isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
@@ -108,7 +109,7 @@ async function begin() {
   await followLink();
   const who = session();
   beginPresence();
-  if (who) await start(who);
+  if (who) await start(who).then(beginPush);
   render(<App />, document.getElementById('kith')!);
 }
 

@@ -1,4 +1,4 @@
-// Registers the worker that keeps the page's files for when there is no network.
+// Registers the worker that keeps the page's files for when there is no network, and shows notifications.
 
 interface Policies { createPolicy(name: string, rules: { createScriptURL(url: string): string }): { createScriptURL(url: string): string } }
 

@@ -1,5 +1,8 @@
 // Keeps the built files, so that the page opens without a network. Their names change with
 // their content; the page itself is asked for first, and taken from here only when nobody answers.
+// It also shows notifications.
+
+import { notify } from './push/notify.ts';
 
 /** worker is the global object, which TypeScript takes for one of another kind. */
 const worker = self as unknown as ServiceWorkerGlobalScope;
@@ -10,6 +13,7 @@ const page = '/';
 /** The server answers everybody alike, whatever a browser says of where a request comes from. */
 const anyVary = { ignoreVary: true };
 
+notify(worker);
 worker.addEventListener('install', (event) => event.waitUntil(fill()));
 worker.addEventListener('activate', (event) => event.waitUntil(worker.clients.claim()));
 worker.addEventListener('fetch', (event) => {

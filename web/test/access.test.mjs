@@ -107,7 +107,7 @@ async function busyDay(world, ann) {
   const posted = await ann.says(tribe, 'Who comes along?');
   await ann.says((await ann.call('Comments.Open', { conversation_id: tribe, seq: posted })).conversation_id, 'I do');
   const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen'];
-  const settings = ['', '/profile', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
+  const settings = ['', '/profile', '/notifications', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
   return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...tribes, ...settings.map((s) => `#/settings${s}`)];
 }
 

@@ -263,13 +263,13 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'search-typo': ['#/', async (page) => { await find('jackit', '.remark')(page); if (page.viewportSize().width > 760) await page.locator('.hit').first().click(); }],
     'search-files': ['#/', async (page) => { await find('', '.filters')(page); await page.locator('.filters select').nth(2).selectOption('FILE'); await page.locator('.hit').first().waitFor(); }],
     'search-within': [`#/c/${group}`, async (page) => { await page.locator('.talk .i-search').click(); await find('the', '.hit')(page); }],
-    ...Object.fromEntries(['', 'profile', 'privacy', 'security', 'devices', 'appearance', 'language', 'storage', 'keys', 'terms'].map((p) => [`settings-${p || 'list'}`, [`#/settings${p && `/${p}`}`]])),
+    ...Object.fromEntries(['', 'profile', 'notifications', 'privacy', 'security', 'devices', 'appearance', 'language', 'storage', 'keys', 'terms'].map((p) => [`settings-${p || 'list'}`, [`#/settings${p && `/${p}`}`]])),
   };
 };
 
 /** show opens the client for somebody, or for nobody, and takes a picture of each screen. */
 async function show(view, user, screens) {
-  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone', 'geolocation'], geolocation, ...views[view] });
+  const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone', 'notifications', 'geolocation'], geolocation, ...views[view] });
   context.setDefaultTimeout(10_000);
   const page = await context.newPage();
   const server = `http://127.0.0.1:${shared.server.port}`;
@@ -283,7 +283,7 @@ async function show(view, user, screens) {
     await page.waitForLoadState('networkidle');
     await act?.(page);
     await page.waitForLoadState('networkidle');
-    if (/^(files|tribes|search)/.test(name)) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
+    if (/^(files|tribes|search|settings-notifications)/.test(name)) await page.waitForTimeout(500); // Playwright waits for the network only once for a page.
     await page.screenshot({ path: `${folder}/${name}-${view}.png` });
   }
   await context.close();

@@ -13,7 +13,8 @@ const patience = 40_000;
 /** What all stories share: one browser and one server. Each story has people of its own. */
 export const shared = {
   async start() {
-    this.server = await Server.start('tenants.demo.policy.revoke_direct_by_either=true', 'tenants.demo.policy.revoke_window_direct=unlimited');
+    this.server = await Server.start('tenants.demo.policy.revoke_direct_by_either=true', 'tenants.demo.policy.revoke_window_direct=unlimited',
+      'tenants.demo.push.insecure_endpoints=true', 'tenants.demo.push.wait=100ms');
     this.browser = await chromium.launch({
       executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
       args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream'],
@@ -106,6 +107,7 @@ export class World {
     try {
       await this.#close();
     } finally {
+      await this.pushes?.stop();
       await this.server?.stop();
     }
   }

@@ -3,10 +3,9 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { forEver, mute } from '../dialogs/menu.ts';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
-import { Choice, Rows, Switch } from '../look/rows.tsx';
+import { Choice, Rows } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { useAutoDelete } from '../messages/autodelete.ts';
@@ -15,8 +14,9 @@ import { Portrait as Somebody } from '../profiles/person.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { Own } from '../people/followers.tsx';
 import { Ways } from '../people/ways.tsx';
+import { Quiet } from '../push/quiet.tsx';
 import { toChat } from '../route.ts';
-import { isMuted, moderates, type Dialog } from '../store/dialog.ts';
+import { moderates, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { me, person } from '../store/state.ts';
 import { visit } from '../store/sync.ts';
@@ -99,8 +99,6 @@ function Group({ dialog: d }: { dialog: Dialog }) {
 const Files = ({ dialog: d }: { dialog: Dialog }) => d.side === 'ASKED' ? null : (
   <li><a href={toChat(d.conversation_id!, 'files')}><span class="grow">{t.files}</span><span class="value"><Icon name="next" small /></span></a></li>
 );
-
-const Quiet = ({ dialog: d }: { dialog: Dialog }) => <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />;
 
 const day = 86_400;
 const periods = [0, day, 7 * day, 30 * day, 365 * day];

@@ -10,6 +10,7 @@ import { forget, keep, type Session } from '../api/session.ts';
 import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { closeSheet, Sheets } from '../look/sheet.tsx';
+import { endPush } from '../push/own.ts';
 import { erase } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
@@ -23,6 +24,7 @@ export function Enter() {
   useEffect(() => {
     if (ended.value !== signedOut) return;
     closeSheet();
+    void endPush();
     forget(); // Somebody else may have the device now.
     void erase();
   }, [ended.value]);

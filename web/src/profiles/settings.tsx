@@ -25,10 +25,14 @@ const terms = () => import('../rights/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Looks = () => <Lazy load={privacy} what="Looks" />;
+const notifications = () => import('../push/settings.tsx');
+const Notifications = () => <Lazy load={notifications} what="Notifications" />;
+const Sample = () => <Lazy load={notifications} what="Sample" quiet />;
 
 /** The profile is above the list. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
   profile: { icon: 'people', page: Profile, beside: Seen },
+  notifications: { icon: 'bell', page: Notifications, beside: Sample },
   privacy: { icon: 'eye', page: Privacy, beside: Looks },
   security: { icon: 'key', page: Security },
   devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? number(devices.value.length) : '') },

@@ -7,6 +7,7 @@ import { forget } from '../api/session.ts';
 import { Lazy } from '../look/lazy.tsx';
 import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
+import { endPush } from '../push/own.ts';
 import { erase } from '../store/keep.ts';
 import { outbox } from '../store/outbox.ts';
 import { bytes, t } from '../text/all.ts';
@@ -23,6 +24,7 @@ const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost
 
 export const signOut = () => confirm(t.signOutHere, losing(t.signOutHereSays), t.signOut, async () => {
   hangUp();
+  await endPush();
   await leave();
   forget();
   await erase();

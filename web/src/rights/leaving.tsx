@@ -9,6 +9,7 @@ import type { DeletionResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, Sheet } from '../look/sheet.tsx';
 import { deleted } from '../profiles/ended.ts';
+import { endPush } from '../push/own.ts';
 import { erase } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { lasting, t } from '../text/all.ts';
@@ -17,6 +18,7 @@ import { say } from './words.ts';
 /** leave removes the person from this device, too. The quiet page that follows has nothing of them. */
 async function leave() {
   hangUp();
+  await endPush();
   await dropCookie();
   forget();
   await erase();

@@ -11,9 +11,10 @@ import { Face, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { openMenu } from '../look/menu.tsx';
-import { Name, Rows, Switch } from '../look/rows.tsx';
+import { Name, Rows } from '../look/rows.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
+import { Quiet } from '../push/quiet.tsx';
 import { go, toChat, toTribe } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
@@ -158,7 +159,7 @@ function Settings({ tribe }: Props) {
     <>
       <Rows>
         {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => later(import('./found.tsx'), (m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
-        {d && <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />}
+        {d && <Quiet dialog={d} />}
       </Rows>
       <h3>{say.yourMembership}</h3>
       <Records tribe={tribe} only={me.value} />

@@ -43,13 +43,17 @@ export const en = {
   withdrawn: 'Withdrawn',
   withdrawnByGuardian: 'Withdrawn by your guardian',
   neverAgreed: 'You have not agreed to anything yet.',
-  wardPurposes: { contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' } },
+  wardPurposes: {
+    contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' },
+    push: { name: 'Notifications on their devices', says: 'To tell them of messages, through the service of the device’s maker, if they agree, too.' },
+  },
   purposes: {
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
     encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
     interests: { name: 'Your interests, for people nearby', says: 'To show you and them which interests you share. If this is off, your interests are deleted.' },
     live_location: { name: 'Your live location', says: 'To show those in a chat where you are, for as long as you choose. If this is off, every live location of yours ends at once.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
+    push: { name: 'Notifications', says: 'To send them to your devices, through the service of their maker. If this is off, none of your devices gets any.' },
   },
 
   deleteAccount: 'Delete account',

@@ -45,13 +45,17 @@ export const zh: Words = {
   withdrawn: '已撤回',
   withdrawnByGuardian: '已由你的监护人撤回',
   neverAgreed: '你还没有同意过任何内容。',
-  wardPurposes: { contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' } },
+  wardPurposes: {
+    contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' },
+    push: { name: '孩子设备上的通知', says: '在孩子也同意时，用来经由设备厂商的服务通知孩子有新消息。' },
+  },
   purposes: {
     contacts: { name: '手机通讯录', says: '用来显示其中谁在这里。关闭后会删除。' },
     encounters: { name: '手机遇见的人', says: '用来在几小时后告诉你和对方，你们的手机曾经相邻。关闭后，相遇记录会被删除。' },
     interests: { name: '向附近的人显示共同兴趣', says: '向你和附近的人显示你们的共同兴趣。关闭后，你的兴趣会被删除。' },
     live_location: { name: '你的实时位置', says: '在你选择的时长内，向聊天中的人显示你的位置。关闭后，你的所有实时位置会立即结束。' },
     nearby: { name: '向附近的人显示区域', says: '在你选择的时长内，向附近的人显示你所在的区域。关闭后你会立即隐藏。' },
+    push: { name: '通知', says: '用来经由设备厂商的服务向你的设备发送通知。关闭后，所有设备都不会收到通知。' },
   },
 
   deleteAccount: '注销账号',

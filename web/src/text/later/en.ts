@@ -34,7 +34,7 @@ export const en = {
   allSettings: 'All settings',
   backToSettings: 'Back to settings',
   settingsPages: {
-    profile: 'Profile', privacy: 'Privacy', security: 'Security', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', terms: 'About your data',
+    profile: 'Profile', privacy: 'Privacy', notifications: 'Notifications', security: 'Security', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', terms: 'About your data',
   },
   onThisDevice: 'This applies to this device.',
   howYouLook: 'How you look to others',

@@ -27,7 +27,7 @@ export const zh: Later = {
   changeProfile: '修改资料',
   allSettings: '所有设置',
   backToSettings: '返回设置',
-  settingsPages: { profile: '个人资料', privacy: '隐私', security: '安全', devices: '设备', appearance: '外观', language: '语言', storage: '存储', keys: '键盘', terms: '关于你的数据' },
+  settingsPages: { profile: '个人资料', privacy: '隐私', notifications: '通知', security: '安全', devices: '设备', appearance: '外观', language: '语言', storage: '存储', keys: '键盘', terms: '关于你的数据' },
   onThisDevice: '仅对此设备生效。',
   howYouLook: '别人看到的你',
   firstName: '名字',

@@ -1,1 +1,0 @@
-export{t as Crowd}from"./crowd-F_RSSBd6.js";

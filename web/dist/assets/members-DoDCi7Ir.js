@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-F_RSSBd6.js";import{t}from"./group-BhQeQhDC.js";import{Qt as n}from"./first-CqN61Wq0.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./newpoll-Zd0mZqLQ.js";

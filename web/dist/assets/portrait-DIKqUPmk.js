@@ -1,1 +1,0 @@
-import{At as e,Qt as t,dt as n,tt as r}from"./first-CqN61Wq0.js";function i({dialog:i,says:a,children:o}){return t(`div`,{class:`profile`,children:[t(e,{dialog:i,size:88}),t(`h2`,{dir:`auto`,children:n(i)}),t(`p`,{class:`small soft`,children:r(i)}),a&&t(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

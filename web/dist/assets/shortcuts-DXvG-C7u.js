@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-t3Ah0nxs.js";

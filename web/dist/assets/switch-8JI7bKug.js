@@ -1,1 +1,0 @@
-import{Jt as e,Un as t,zn as n}from"./first-CqN61Wq0.js";import{t as r}from"./all-D--9l3uS.js";var i=n=>e(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{t(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-DdSbiCGL.js";import{Mr as n}from"./first-CqN61Wq0.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-BHlw3l1y.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-DB8_jadg.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-nlG3u9Wz.js`),[])}),`./text/${t}.ts`,3));export{r as t};

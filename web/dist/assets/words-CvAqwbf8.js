@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-DdSbiCGL.js";import{Mr as n}from"./first-CqN61Wq0.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-DIRpqQWi.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-COj6Pt6N.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-D3ShAqmp.js`),[])}),`./text/${t}.ts`,3));export{r as t};

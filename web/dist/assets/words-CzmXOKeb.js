@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ru-GIzSQPp0.js","assets/first-CqN61Wq0.js","assets/first-KToEFf_D.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./load-DdSbiCGL.js";import{Mr as n}from"./first-CqN61Wq0.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-BxEFLY7r.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-GIzSQPp0.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./zh-BehmqxZi.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,39 @@
+// The part of the worker that shows pushes. It runs without any page, and has no token: it never asks the server.
+
+import type { Pushed, Turn } from './pushed.ts';
+
+export function notify(worker: ServiceWorkerGlobalScope) {
+  worker.addEventListener('push', (event) => event.waitUntil(navigator.locks.request('kith-notifications' satisfies Turn, () => pushed(worker, event.data!.json()))));
+  worker.addEventListener('notificationclick', (event) => {
+    event.notification.close();
+    event.waitUntil(lead(worker, event.notification.data));
+  });
+  // Only a page can give the server the new address. If none is open, the next one does.
+  worker.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(pages(worker).then((all) => all.forEach((page) => page.postMessage({ renew: true })))));
+}
+
+/** Safari ends a subscription after three pushes that show nothing. There a notification is replaced by one that says that the message is gone. */
+const mustShow = /Safari/.test(navigator.userAgent) && !/Chrome/.test(navigator.userAgent);
+
+async function pushed({ registration }: ServiceWorkerGlobalScope, push: Pushed) {
+  const { type, tag, seq = 0, title, body, badge = 0 } = push;
+  const [there] = await registration.getNotifications({ tag });
+  const before: Pushed | undefined = there?.data;
+  if ((before?.seq ?? 0) > seq) return; // It was overtaken.
+  void navigator.setAppBadge?.(badge).catch(() => {}); // Only an installed page has a badge.
+  const silent = type !== 'show';
+  if (silent && !(mustShow && body)) return there?.close();
+  const renotify = !silent && (before?.seq !== push.seq || before?.body !== body); // One that comes twice makes one sound.
+  await registration.showNotification(title || 'Kith', { tag, body, data: push, icon: '/art/kith.svg', renotify, silent } as NotificationOptions);
+}
+
+/** lead shows the message or the post, in the tab that was used last or in a new one. */
+async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post }: Pushed) {
+  const to = post ? `#/t/${conversation_id}/${post}` : `#/c/${conversation_id}/${seq}`;
+  const [page] = await pages(worker);
+  if (!page) return worker.clients.openWindow(`/${to}`);
+  page.postMessage({ to });
+  return page.focus();
+}
+
+const pages = async (worker: ServiceWorkerGlobalScope) => (await worker.clients.matchAll({ type: 'window' })).filter((page) => new URL(page.url).pathname === '/');

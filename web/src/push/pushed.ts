@@ -1,0 +1,8 @@
+/** Pushed is the server's PushNotification. No method returns it, so it is not among the generated types. */
+export interface Pushed { type: 'show' | 'take_back'; tag: string; conversation_id: number; seq?: number; post?: number; title?: string; body?: string; badge?: number }
+
+/**
+ * Turn names the lock under which the worker and the pages show or list notifications. A take-back must find what came just before
+ * it, and Chromium forgets a notification if the list is read while it is being shown. It is a type, because the worker shares no code.
+ */
+export type Turn = 'kith-notifications';

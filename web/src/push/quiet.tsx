@@ -1,0 +1,14 @@
+// The rows by which a person says whether one conversation notifies them.
+
+import { forEver, mute } from '../dialogs/menu.ts';
+import { Lazy } from '../look/lazy.tsx';
+import { Switch } from '../look/rows.tsx';
+import { isMuted, type Dialog } from '../store/dialog.ts';
+import { t } from '../text/all.ts';
+
+export const Quiet = ({ dialog: d }: { dialog: Dialog }) => (
+  <>
+    <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />
+    {d.info?.large && !isMuted(d) && <Lazy load={() => import('./everything.tsx')} what="Everything" props={{ conversation_id: d.conversation_id! }} quiet />}
+  </>
+);

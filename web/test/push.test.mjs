@@ -1,0 +1,91 @@
+// Notifications: from the server through a push service to the worker, and off the screen again.
+
+import assert from 'node:assert/strict';
+import { Pushes } from './pushes.mjs';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+story('a notification appears with the tab closed, goes when the message is revoked or read, and leads to the message', async (world) => {
+  const { ann, bob, talk, pushes } = await notified(world);
+  await closesTab(ann);
+  const seq = await bob.says(talk, 'Lunch at the harbour?');
+  await until(['Bob: Lunch at the harbour?'], () => pushes.shown());
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+  await until([], () => pushes.shown());
+
+  await bob.says(talk, 'Dinner?');
+  await bob.says(talk, 'At eight');
+  await until(['Bob: At eight'], () => pushes.shown()); // One for each chat.
+  await ann.comes();
+  await ann.opens('Bob');
+  await until([], () => pushes.shown());
+
+  await closesTab(ann);
+  const last = await bob.says(talk, 'Or at nine');
+  await until(['Bob: Or at nine'], () => pushes.shown());
+  await ann.comes();
+  await pushes.click();
+  await until(`#/c/${talk}/${last}`, () => ann.page.evaluate(() => location.hash));
+  await ann.sees('Or at nine');
+});
+
+story('notifications show only what is allowed, outlast a new address, and end with signing out', async (world) => {
+  const { ann, bob, talk, pushes } = await notified(world);
+  await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
+  await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
+  const chosen = async () => { const { preview, muted_types } = (await ann.call('Push.Get')).settings; return { preview, muted_types }; };
+  await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
+
+  await ann.leaves();
+  pushes.subscription = undefined; // Browsers end them when they like.
+  await asBrowser(ann, 'Push.Unregister');
+  await ann.comes();
+  await until('WEB_PUSH', async () => (await asBrowser(ann, 'Push.Get')).registered);
+  await closesTab(ann);
+  await bob.says(talk, 'A secret');
+  await until(['Bob: New message'], () => pushes.shown());
+
+  await ann.comes();
+  await ann.page.getByRole('link', { name: 'Settings' }).click();
+  await ann.page.getByRole('button', { name: 'Sign out' }).click();
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
+  await ann.page.getByRole('button', { name: 'Continue' }).waitFor();
+  assert.equal(pushes.subscription, undefined);
+  await until([], () => pushes.shown());
+});
+
+story('a browser that blocks notifications, or has none, is told so', async (world) => {
+  const ann = await world.person('Ann', { permissions: [] }); // All others are denied.
+  await toSettings(ann);
+  await ann.page.getByText('Your browser blocks notifications').waitFor();
+  assert.ok(await here(ann).isDisabled());
+  await ann.context.addInitScript(() => { delete globalThis.PushManager; });
+  await ann.page.reload();
+  await ann.page.getByText('This browser cannot show notifications').waitFor();
+});
+
+/** notified lets Ann turn notifications on. */
+async function notified(world) {
+  const [ann, bob] = [await world.person('Ann', { permissions: ['notifications'] }), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  const pushes = (world.pushes = await Pushes.serve(ann));
+  await ann.page.reload();
+  await toSettings(ann);
+  await here(ann).check();
+  await until('en', async () => (await ann.call('Push.Get')).settings?.language); // That is the last step.
+  return { ann, bob, talk, pushes };
+}
+
+async function toSettings({ page }) {
+  await page.getByRole('link', { name: 'Settings' }).click();
+  await page.getByRole('link', { name: 'Notifications' }).click();
+}
+
+const here = ({ page }) => page.getByRole('switch', { name: 'Show notifications' });
+const asBrowser = ({ server, id }, method) => server.call(server.token(id, 'browser'), method);
+
+/** closesTab waits until the server knows it. What comes before that counts as seen. */
+async function closesTab(person) {
+  await person.leaves();
+  await asBrowser(person, 'Push.SetForeground');
+}
