@@ -253,10 +253,13 @@ func TestQuietHoursFollowTheTimeZoneOverMidnight(t *testing.T) {
 
 func TestStrangersAndBlockedPeopleCauseNoNotification(t *testing.T) {
 	p := newPocket(t)
-	p.run("bob", "Privacy.Set", "act: SEND_MESSAGE audience: NOBODY")
+	p.run("bob", "Privacy.Set", "act: SEND_MESSAGE audience: FRIENDS")
 	request := p.run("eve", "Directs.Open", `user_id: "bob"`).(*pb.OpenDirectResponse).ConversationId
 	p.say("eve", request, "buy this")
 	p.want("a request")
+	if list := p.run("bob", "Dialogs.List", "requests: true").(*pb.ListDialogsResponse); len(list.Dialogs) != 1 {
+		t.Fatalf("bob has the requests %v, want eve's", list)
+	}
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	p.say("ann", p.direct, "hello?")
 	p.want("behind a block")

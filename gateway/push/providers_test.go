@@ -92,7 +92,7 @@ func TestFCMGetsItsPublishedFormat(t *testing.T) {
 
 	w.register("cat", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "cat:APA91"})
 	w.say(w.direct("cat"), "the project is wrong")
-	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","message":"cat:APA91"}}`)
+	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","message":"cat:APA91"}}`, "Retry-After", "3600")
 	if w.counted("fcm", unauthorized, 1); !w.registered("cat") {
 		t.Error("a wrong project has ended a token")
 	}

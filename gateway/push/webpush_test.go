@@ -108,7 +108,9 @@ func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
 	if !ok {
 		t.Fatalf("Authorization = %q, want the key %s", shown.Header.Get("Authorization"), key)
 	}
-	parsed, err := jwt.Parse(token, func(*jwt.Token) (any, error) { return ecdsa.ParseUncompressedPublicKey(elliptic.P256(), decoded(t, key)) },
+	parsed, err := jwt.Parse(token, func(*jwt.Token) (any, error) {
+		return ecdsa.ParseUncompressedPublicKey(elliptic.P256(), decoded(t, key))
+	},
 		jwt.WithValidMethods([]string{"ES256"}), jwt.WithAudience(s.URL), jwt.WithSubject("mailto:help@acme.example"), jwt.WithExpirationRequired())
 	must(t, err)
 	if ends, _ := parsed.Claims.GetExpirationTime(); time.Until(ends.Time) > 24*time.Hour {
