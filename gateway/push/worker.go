@@ -98,6 +98,11 @@ func New(deps Deps) (*Worker, error) {
 	}
 	var err error
 	w.metrics, err = newMetrics(deps.Metrics)
+	for _, t := range w.byName { // So that the alert has something to divide by.
+		for kind := range t.providers {
+			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
+		}
+	}
 	w.waiting, w.stop = context.WithCancel(context.Background())
 	w.attempting, w.cut = context.WithCancel(context.Background())
 	return w, err
