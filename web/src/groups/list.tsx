@@ -42,12 +42,13 @@ export function Members({ dialog: d, group }: Props) {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
+  // A short result keeps its room: otherwise the page would shrink, and take the field with it.
   return (
-    <>
+    <div style={typed.value ? { minHeight: '100dvh' } : undefined}>
       {searchable && <label class="field above"><Icon name="search" small />
         <input type="search" maxLength={64} placeholder={t.findMember} aria-label={t.findMember} value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>}
       <Listed key={words.value} dialog={d} group={group} words={words.value} />
-    </>
+    </div>
   );
 }
 

@@ -52,7 +52,7 @@ const Part = ({ name }: { name: string }) => <li class="part"><h2>{name}</h2></l
 const Nothing = ({ title, says }: { title: string; says: string }) => <li class="nothing unfound"><Icon name="search" /><h2>{title}</h2><p class="small soft">{says}</p></li>;
 
 const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () => void }) => (
-  <li class="remark small soft"><Icon name={icon} small /><p role="status">{says} {retry && <button data-item tabIndex={-1} onClick={retry}>{t.tryAgain}</button>}</p></li>
+  <li class="remark small soft"><Icon name={icon} small /><p role="status">{says} {retry && <button onClick={retry}>{t.tryAgain}</button>}</p></li>
 );
 
 /** End asks for the next page when it comes near. After a page without messages it is still there, and asks again. */

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./changes-ak970M-9.js";

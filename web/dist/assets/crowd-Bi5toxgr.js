@@ -1,0 +1,1 @@
+export{t as Crowd}from"./crowd-EZDe6vrU.js";

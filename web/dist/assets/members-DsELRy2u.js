@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-DfkgMypm.js";import{t}from"./group-Brx5-iru.js";import{tn as n}from"./first-Dvk6U93u.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./newpoll-eO9d7rPd.js";

@@ -1,0 +1,1 @@
+export{t as Person}from"./person-DTA18EH4.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-CO1KbxVK.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-txEYW926.js";

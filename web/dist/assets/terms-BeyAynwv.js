@@ -1,1 +1,0 @@
-export{t as Accept,n as Terms}from"./terms-CE-J95E8.js";
