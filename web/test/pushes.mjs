@@ -36,6 +36,11 @@ export class Pushes {
     await this.browser.send('ServiceWorker.enable');
     this.registration = await found;
     this.worker = context.serviceWorkers()[0] ?? await context.waitForEvent('serviceworker');
+    // Chromium removes a notification by itself after some seconds, which would look like a take-back. Here they stay.
+    await this.worker.evaluate(() => {
+      const show = registration.showNotification.bind(registration);
+      registration.showNotification = (title, options) => show(title, { ...options, requireInteraction: true });
+    });
   }
 
   #asked(what, key) {
