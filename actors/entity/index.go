@@ -15,10 +15,10 @@ type Index struct {
 	On      pb.Kind
 	Version uint32 // of the rows; an index with another one is built anew
 
-	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. If
-	// more is true, it is called again without changes when they are stored. It may get the same news twice, and its view
-	// may have later events.
-	Update func(v *View, news News) (writes []Write, more bool)
+	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. It should
+	// end after some milliseconds: with more, it is called again when they are stored, with the changes that it has left in
+	// the news. It may get the same news twice, and its view may have later events. The view has no tenant's policy.
+	Update func(v *View, news *News) (writes []Write, more bool)
 }
 
 // News says what has happened in a log.
@@ -44,15 +44,15 @@ func (r *Registry) Note(news *News, e Entry) {
 	}
 }
 
-// UpdateIndex runs the Update of an index. rows is the durable view, and turn has the index.
-func (r *Registry) UpdateIndex(ix *Index, rows Reader, ref Ref, news News, turn Turn) (writes []Write, more bool, fault error) {
+// UpdateIndex runs the Update of an index. rows is the durable view. After a fault the writes delete all rows about the entity,
+// because they may have something that it has deleted.
+func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *News) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
-			writes, more, fault = nil, false, page.Fault
+			writes, more, fault = []Write{{Key: refKey(nil, ref), End: after(refKey(nil, ref))}}, false, page.Fault
 		}
 	}()
-	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, turn.Policy)
-	v.now, v.inquiry.Turn, v.budget = turn.Now, turn, math.MaxInt // Update bounds its own work.
+	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &durable{Reader: rows}, budget: math.MaxInt, inquiry: &inquiry{Turn: Turn{Index: index}}}
 	writes, more = ix.Update(v, news)
 	for i := range writes {
 		w := &writes[i]

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"math"
 	"time"
 )
 
@@ -131,8 +132,14 @@ func (v *View) key(table uint32, k Key) []byte {
 // tooMuch is the panic of a Step that exceeds a limit of its policy.
 type tooMuch struct{ what string }
 
-// ReadsLeft returns how many more rows of this entity may be read.
-func (v *View) ReadsLeft() int { return v.budget }
+// Unlimited runs a part of a query whose rows and questions count against no limit of the policy. It must bound them itself. Use it
+// where it would betray something to run into such a limit. The caller is still charged for the rows.
+func (v *View) Unlimited(read func()) {
+	rows, asks := v.budget, v.inquiry.asks
+	v.budget, v.inquiry.asks = math.MaxInt, math.MaxInt
+	read()
+	v.budget, v.inquiry.asks = rows, asks
+}
 
 // charge counts rows read against the policy.
 func (v *View) charge(n int) {

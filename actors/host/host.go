@@ -178,9 +178,9 @@ func (h *Host) index(ctx context.Context) {
 	}
 }
 
-// AwaitIndex waits until the index, if there is one, has taken in what is durable now: then it has no words that were deleted before.
+// AwaitIndex waits until the index has taken in what is durable now: then it has no words that were deleted before.
 func (h *Host) AwaitIndex(ctx context.Context) error {
-	for wanted := h.followers.written.Load(); h.indexer != nil && h.indexer.come.Load().Commit < wanted; {
+	for wanted := h.followers.written.Load(); h.indexer.come.Load().Commit < wanted; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

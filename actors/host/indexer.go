@@ -57,8 +57,8 @@ const (
 	// A page has about so many events of the journal, and, while the index is built, so many logs.
 	maxIndexedEvents = 64 << 10
 	maxIndexedLogs   = 256
-	// maxIndexWrites is about the largest number of rows in one commit. 2,048: some 16,000 messages, in a tenth of a second.
-	maxIndexWrites = 2048
+	// indexAtOnce is about how long it works for one commit. 100 ms: some 25,000 messages.
+	indexAtOnce = 100 * time.Millisecond
 )
 
 // Why an index is built anew. They are the values of a metric's label.
@@ -140,6 +140,9 @@ func (c *Core) RebuildIndex() error {
 	ix := c.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
+	if c.Storage.Low() {
+		return entity.Errorf(entity.Overloaded, "the disk is nearly full, so no new index could be written; make room first")
+	}
 	select {
 	case ix.hurry <- struct{}{}:
 	default: // It has been told.
@@ -212,7 +215,7 @@ func (ix *indexer) readPage() error {
 	}
 	err := entity.ReadJournal(view, ix.until.Commit, func(commit uint64, all []entity.Entry) bool {
 		for _, e := range all {
-			if ix.Follows(e.Type) && ix.covers(e.Ref) {
+			if ix.Follows(e.Type) && e.Ref.Kind == ix.Index.On {
 				c.Registry.Note(newsOf(e.Ref), e)
 			}
 		}
@@ -225,16 +228,12 @@ func (ix *indexer) readPage() error {
 		ref, next, err := entity.NextLog(view, ix.until.Read)
 		if c.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
 			next = entity.PastShard(ix.until.Read)
-		} else if next != nil && ix.covers(ref) {
+		} else if next != nil && ref.Kind == ix.Index.On {
 			newsOf(ref).Last = math.MaxUint64
 		}
 		ix.until.Read = next
 	}
 	return err
-}
-
-func (ix *indexer) covers(ref entity.Ref) bool {
-	return ref.Kind == ix.Index.On && ix.core.policies[ref.Tenant] != nil
 }
 
 // doChores returns the writes of the next chores. It ends at one that needs its own writes to go on.
@@ -243,12 +242,11 @@ func (ix *indexer) doChores() (all []entity.Write) {
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
 	defer c.giveBack(view)
 	defer c.giveBack(index)
-	for len(ix.chores) > 0 && len(all) < maxIndexWrites {
+	for began := c.Clock.Elapsed(); len(ix.chores) > 0 && c.Clock.Elapsed()-began < indexAtOnce; {
 		next := &ix.chores[0]
-		writes, more, fault := c.Registry.UpdateIndex(ix.Index, view, next.ref, next.news, entity.Turn{Now: c.Now(), Policy: c.policies[next.ref.Tenant], Index: index})
+		writes, more, fault := c.Registry.UpdateIndex(ix.Index, view, index, next.ref, &next.news)
 		c.noteRead(next.ref, fault) // One damaged log must not stop the index of all others.
 		if all = append(all, writes...); more {
-			next.news.Changes = nil
 			break
 		}
 		ix.chores = ix.chores[1:]

@@ -1282,7 +1282,7 @@ type SearchEffort struct {
 	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`     // Of the index.
 	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"` // Messages that the index has named, but that were not wanted.
 	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`   // Messages that are not in the index yet.
-	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`   // Of all these, and of the messages that were found.
+	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`   // Of rows and texts; those of a text count several times for many words.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1392,7 +1392,7 @@ func (x *SearchTitleRequest) GetConversationId() uint64 {
 type RateDialogRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // Unix milliseconds.
+	CountsFrom     int64                  `protobuf:"varint,2,opt,name=counts_from,json=countsFrom,proto3" json:"counts_from,omitempty"` // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1434,9 +1434,9 @@ func (x *RateDialogRequest) GetConversationId() uint64 {
 	return 0
 }
 
-func (x *RateDialogRequest) GetSince() int64 {
+func (x *RateDialogRequest) GetCountsFrom() int64 {
 	if x != nil {
-		return x.Since
+		return x.CountsFrom
 	}
 	return 0
 }
@@ -1691,10 +1691,11 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"R\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"]\n" +
 	"\x11RateDialogRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\",\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1f\n" +
+	"\vcounts_from\x18\x02 \x01(\x03R\n" +
+	"countsFrom\",\n" +
 	"\x12RateDialogResponse\x12\x16\n" +
 	"\x06rating\x18\x01 \x01(\x01R\x06rating\"\xb4\x01\n" +
 	"\x0fFrequentSetting\x12\x10\n" +

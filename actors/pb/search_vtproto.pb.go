@@ -490,7 +490,7 @@ func (m *RateDialogRequest) CloneVT() *RateDialogRequest {
 	}
 	r := new(RateDialogRequest)
 	r.ConversationId = m.ConversationId
-	r.Since = m.Since
+	r.CountsFrom = m.CountsFrom
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1766,8 +1766,8 @@ func (m *RateDialogRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Since != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Since))
+	if m.CountsFrom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CountsFrom))
 		i--
 		dAtA[i] = 0x10
 	}
@@ -2374,8 +2374,8 @@ func (m *RateDialogRequest) SizeVT() (n int) {
 	if m.ConversationId != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ConversationId))
 	}
-	if m.Since != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Since))
+	if m.CountsFrom != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CountsFrom))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5242,9 +5242,9 @@ func (m *RateDialogRequest) UnmarshalVT(dAtA []byte) error {
 			}
 		case 2:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Since", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field CountsFrom", wireType)
 			}
-			m.Since = 0
+			m.CountsFrom = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -5254,7 +5254,7 @@ func (m *RateDialogRequest) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Since |= int64(b&0x7F) << shift
+				m.CountsFrom |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -100,7 +101,7 @@ func printIndex(out io.Writer, index httpapi.SearchIndex, asJSON bool) error {
 // Search implements httpapi.Admin.
 func (o operator) Search(rebuild bool) (httpapi.SearchIndex, error) {
 	if o.index == nil {
-		return httpapi.SearchIndex{}, entity.Errorf(entity.Conflict, "this server has no search index (search = false)")
+		return httpapi.SearchIndex{}, entity.Errorf(entity.Conflict, "this server has no search index: it has search = false, or its disk was full when it started")
 	}
 	if rebuild {
 		if err := o.host.RebuildIndex(); err != nil {
@@ -121,6 +122,10 @@ func (n *node) openIndex() error {
 		return os.RemoveAll(dir)
 	}
 	index, err := storage.OpenScratch(storage.Config{Dir: dir, MaxOpenFiles: indexFiles, Logger: n.log}, n.db)
+	if errors.Is(err, storage.ErrFull) {
+		n.log.Error("the disk has no room for the search index; until the next start, searches find only the latest messages")
+		return os.RemoveAll(dir)
+	}
 	if err == nil {
 		n.index = index
 	}
@@ -135,10 +140,19 @@ func (n *node) indexStore() host.IndexStore {
 	return n.index
 }
 
+// indexPatience is how long a purge waits for the index. If that is further behind, the purge fails, and is tried again later.
+const indexPatience = time.Minute
+
 // purgeIndex removes the words of deleted messages from the files of the index.
 func (n *node) purgeIndex(ctx context.Context) error {
-	if err := n.host.AwaitIndex(ctx); err != nil || n.index == nil {
-		return err
+	if n.index == nil {
+		return nil
 	}
-	return n.index.Purge(ctx)
+	waiting, cancel := context.WithTimeout(ctx, indexPatience)
+	defer cancel()
+	behind := n.host.AwaitIndex(waiting)
+	if behind != nil {
+		behind = fmt.Errorf("the search index is behind, and may have words that were deleted: %w", behind)
+	}
+	return errors.Join(behind, n.index.Purge(ctx))
 }

@@ -96,6 +96,16 @@ func TestADamagedIndexIsBuiltAnew(t *testing.T) {
 	}
 }
 
+func TestAFullDiskKeepsItsIndex(t *testing.T) {
+	s := serve(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
+	if !s.db.Low() {
+		t.Skip("this disk has more room than a server can be told to keep")
+	}
+	if err := (&SearchRebuildCmd{AdminFlags: s.admin()}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "nearly full") {
+		t.Errorf("kith search rebuild says %v", err)
+	}
+}
+
 func TestAServerWithoutSearchKeepsNoIndex(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.bury(t, "kingfisher")

@@ -55,6 +55,8 @@ const (
 	maxExcerptChars = 160
 	// leadChars is how much of it stands before the first word that was found, so that one line shows that word.
 	leadChars = 24
+	// maxMarked bounds the words that are marked in it, so that a page fits into a frame.
+	maxMarked = 16
 )
 
 // excerpt returns the part of a text around the first span, and where the spans are in it.
@@ -79,7 +81,7 @@ func excerpt(text string, found []span) (string, []*pb.FoundWord) {
 	var words []*pb.FoundWord
 	last := from
 	for _, s := range found {
-		if s.from, s.to = max(s.from, last), min(s.to, to); s.from < s.to { // Two phrases may overlap.
+		if s.from, s.to = max(s.from, last), min(s.to, to); s.from < s.to && len(words) < maxMarked { // Two phrases may overlap.
 			words = append(words, &pb.FoundWord{Offset: units(before) + units(text[from:s.from]), Length: units(text[s.from:s.to])})
 			last = s.to
 		}

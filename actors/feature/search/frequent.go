@@ -45,7 +45,7 @@ func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, erro
 	for _, id := range ids {
 		reset, _ := forgotten.Get(v, pb.FrequentForgottenKey{Conversation: id})
 		since := max(v.Now().Add(-ratingHorizon).UnixMilli(), setting.GetSince(), reset.GetSince())
-		said, _ := entity.Ask[*pb.RateDialogResponse](v, &pb.RateDialogRequest{ConversationId: id, Since: since}) // The user may have left.
+		said, _ := entity.Ask[*pb.RateDialogResponse](v, &pb.RateDialogRequest{ConversationId: id, CountsFrom: since}) // The user may have left.
 		ratings[id] = said.GetRating()
 	}
 	slices.SortStableFunc(ids, func(a, b uint64) int { return cmp.Compare(ratings[b], ratings[a]) })
@@ -73,18 +73,18 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		return nil, err
 	}
 	resp := &pb.RateDialogResponse{}
-	if v.Head().At < req.Since || me.Number == 0 || conversation.Of(v).GetType() == pb.Conversation_PAGE {
+	if v.Head().At < req.CountsFrom || me.Number == 0 || conversation.Of(v).GetType() == pb.Conversation_PAGE {
 		return resp, nil
 	}
 	var own []uint64
 	w := &walk{v: v, phrases: &phrases{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
-	w.most.Rows, w.most.Misses, w.most.Fresh = ratedBlocks, 1, leastFresh
+	w.most = &pb.SearchEffort{Rows: ratedBlocks, Misses: leastMisses, Fresh: leastFresh, Bytes: 8 * leastBytes}
 	w.run(me.Readable, v.Head().Seq+1)
 	for counted := 0; counted < len(own); {
 		many := min(1+counted/4, len(own)-counted)
 		counted += many
 		e := v.Event(own[counted-1])
-		if e == nil || v.Happened(e).UnixMilli() < req.Since {
+		if e == nil || v.Happened(e).UnixMilli() < req.CountsFrom {
 			break
 		}
 		resp.Rating += float64(many) * math.Exp(-v.Now().Sub(v.Happened(e)).Hours()/ratingDecay.Hours())

@@ -2,8 +2,6 @@ package search
 
 import (
 	"encoding/binary"
-	"maps"
-	"slices"
 	"unicode/utf8"
 
 	"kith/actors/entity"
@@ -32,8 +30,12 @@ const (
 	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The last block is
 	// computed anew each time, so 32 cost a message 4.5 times its reading, and a search 30 µs for each conversation.
 	maxFresh = 32
-	// maxBlocksAtOnce bounds the new blocks of one update. 32: about 30 ms.
-	maxBlocksAtOnce = 32
+	// updateBytes is after how many bytes of messages an update ends. 1 MiB: about 30 ms.
+	updateBytes = 1 << 20
+	// maxBlockTerms bounds the terms of a block, with repetitions. 131,072: 256 posts of 500 words. The messages that come after
+	// these get the term anyTerm, which every word finds.
+	maxBlockTerms = 128 << 10
+	anyTerm       = ""
 )
 
 // throughKey is the key of the row with the last seq that the index has.
@@ -60,35 +62,49 @@ func authorMark(number uint32) []byte     { return binary.BigEndian.AppendUint32
 func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
 
 // update implements entity.Index.
-func update(v *entity.View, news entity.News) (writes []entity.Write, more bool) {
-	through := indexedThrough(v)
-	blocks := map[uint64]bool{} // to compute; true: it may have rows already
-	for _, seq := range news.Changes {
-		from, to, known := changedBy(v.Event(seq))
+func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool) {
+	u := &updating{v: v, through: indexedThrough(v), done: map[uint64]bool{}}
+	for ; len(news.Changes) > 0 && u.bytes < updateBytes; news.Changes = news.Changes[1:] {
+		from, to, known := changedBy(v.Event(news.Changes[0]))
 		if !known { // The index is further behind than the log keeps changes.
+			news.Changes = nil
 			return []entity.Write{{Key: []byte{0}, End: []byte{shelves + 1}}}, true
 		}
-		for b := from / blockSeqs; from <= through && b <= min(to, through)/blockSeqs; b++ {
-			blocks[b] = true
-		}
-	}
-	if news.Last >= through+maxFresh && v.Head().Seq >= through+maxFresh {
-		first := (through + 1) / blockSeqs
-		blocks[first] = true
-		through = min(v.Head().Seq, (first+maxBlocksAtOnce)*blockSeqs-1)
-		for b := first + 1; b <= through/blockSeqs; b++ {
-			blocks[b] = false
-		}
-		writes, more = append(writes, entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, through)}), through < v.Head().Seq
-	}
-	for _, b := range slices.Sorted(maps.Keys(blocks)) {
-		for shelf, val := range computeBlock(v, b, through) {
-			if val != nil || blocks[b] {
-				writes = append(writes, entity.Write{Key: blockKey(byte(shelf), b), Val: val})
+		for b := from / blockSeqs; from <= u.through && b <= min(to, u.through)/blockSeqs; b++ {
+			if !u.done[b] {
+				u.write(b, true)
 			}
 		}
 	}
-	return writes, more
+	if len(news.Changes) > 0 || news.Last < u.through+maxFresh || v.Head().Seq < u.through+maxFresh {
+		return u.writes, len(news.Changes) > 0
+	}
+	for first := true; u.through < v.Head().Seq && (first || u.bytes < updateBytes); first = false {
+		b := (u.through + 1) / blockSeqs
+		u.through = min(v.Head().Seq, (b+1)*blockSeqs-1)
+		u.write(b, first)
+	}
+	return append(u.writes, entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, u.through)}), u.through < v.Head().Seq
+}
+
+// An updating collects the writes of an update.
+type updating struct {
+	v       *entity.View
+	through uint64
+	done    map[uint64]bool // blocks
+	bytes   int             // that were read
+	writes  []entity.Write
+}
+
+// write computes a block. old says that it may have rows already.
+func (u *updating) write(block uint64, old bool) {
+	rows, bytes := computeBlock(u.v, block, u.through)
+	u.done[block], u.bytes = true, u.bytes+bytes+blockSeqs // Also an empty one takes time.
+	for shelf, val := range rows {
+		if val != nil || old {
+			u.writes = append(u.writes, entity.Write{Key: blockKey(byte(shelf), block), Val: val})
+		}
+	}
 }
 
 // changedBy returns the range of messages that an event has changed.
@@ -107,13 +123,15 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 	return 0, 0, false
 }
 
-// computeBlock returns the rows of a block with the messages up to a seq. A shelf without terms has none.
-func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte) {
+// computeBlock returns the rows of a block with the messages up to a seq, and how many bytes it has read. A shelf without terms has no row.
+func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, bytes int) {
 	lists := postings{places: make(map[string]int, 1024)}
 	var text terms
+	var unlisted offsets
+	left := maxBlockTerms
 	skim(v, block*blockSeqs, min(through, (block+1)*blockSeqs-1), func(seq uint64, author uint32, body []byte) bool {
 		content := contentIn(body)
-		if content == nil {
+		if bytes += len(body); content == nil {
 			return true
 		}
 		if author != 0 {
@@ -122,21 +140,25 @@ func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte) 
 		for _, kind := range kindsOf(content) {
 			lists.add(kindMark(kind), seq)
 		}
+		if left <= 0 {
+			unlisted.add(byte(seq))
+			return true
+		}
 		text.split(textOf(content))
+		left -= len(text.all)
 		for i := range text.all {
 			lists.add(text.at(i), seq)
 		}
 		return true
 	})
-	for i := range lists.all {
-		l := &lists.all[i]
-		row := &rows[shelfOf([]byte(l.term))]
-		*row = append(append(append(*row, byte(len(l.term))), l.term...), byte(l.set.count()-1))
-		for offset := range l.set.downwards() {
-			*row = append(*row, offset)
-		}
+	for _, l := range lists.all {
+		shelf := shelfOf([]byte(l.term))
+		rows[shelf] = l.appendTo(rows[shelf])
 	}
-	return rows
+	for shelf := 0; unlisted.count() > 0 && shelf < markShelf; shelf++ {
+		rows[shelf] = posting{anyTerm, unlisted}.appendTo(rows[shelf])
+	}
+	return rows, bytes
 }
 
 // skim yields the messages in [from, through], newest first.
@@ -164,6 +186,14 @@ type posting struct {
 	set  offsets
 }
 
+func (l posting) appendTo(row []byte) []byte {
+	row = append(append(append(row, byte(len(l.term))), l.term...), byte(l.set.count()-1))
+	for offset := range l.set.downwards() {
+		row = append(row, offset)
+	}
+	return row
+}
+
 func (p *postings) add(term []byte, seq uint64) {
 	i, ok := p.places[string(term)]
 	if !ok {
@@ -173,21 +203,23 @@ func (p *postings) add(term []byte, seq uint64) {
 	p.all[i].set.add(byte(seq))
 }
 
-// lookUp adds to the sets of the blocks from first on the messages with a term that a word finds. It returns how many bytes it has read.
-func lookUp(v *entity.View, w *word, first uint64, sets []offsets) (bytes uint64) {
+// blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
+func blockRows(v *entity.View, w *word, first, end uint64, yield func(block uint64, row []byte)) {
 	shelf := shelfOf(w.term)
-	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, first+uint64(len(sets))), func(key, row []byte) {
-		set := &sets[binary.BigEndian.Uint64(key[1:])-first]
-		for bytes += uint64(len(row)); len(row) > 0; {
-			term, rest := row[1:1+row[0]], row[1+row[0]:]
-			count := int(rest[0]) + 1
-			if w.finds(term) {
-				for _, offset := range rest[1 : 1+count] {
-					set.add(offset)
-				}
+	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
+}
+
+// findIn returns the messages that a word finds in a row.
+func findIn(row []byte, w *word, known *stems) (set offsets) {
+	for len(row) > 0 {
+		term, rest := row[1:1+row[0]], row[1+row[0]:]
+		count := int(rest[0]) + 1
+		if string(term) == anyTerm || w.finds(term, known) {
+			for _, offset := range rest[1 : 1+count] {
+				set.add(offset)
 			}
-			row = rest[1+count:]
 		}
-	})
-	return bytes
+		row = rest[1+count:]
+	}
+	return set
 }

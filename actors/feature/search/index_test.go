@@ -15,7 +15,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -275,8 +274,7 @@ func TestExpiredBlocksLeaveTheIndex(t *testing.T) {
 func TestPostsForOthersChangeNoPage(t *testing.T) {
 	pages := func(hidden string) string {
 		n := newNode(t)
-		in := do[*pb.CreateTribeResponse](n, "ann", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
-		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
+		in := n.tribe("ann", "bob")
 		n.say("ann", in, 1, "a kingfishes")
 		for range 600 {
 			do[*pb.SendResponse](n, "ann", &pb.SendRequest{ConversationId: in, Content: text(hidden), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
@@ -361,12 +359,46 @@ func TestDamageThatASearchMeetsEndsTheIndex(t *testing.T) {
 	n.wantFound("ann", "ask", 600)
 }
 
-func TestASearchInMegabytesOfLongTextsEnds(t *testing.T) {
-	n := newNode(t, "max_text_utf16", 16<<10)
-	for range 140 {
-		n.say("ann", n.group("ann"), 30, strings.Repeat(".", 16<<10))
+func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
+	n := newNode(t)
+	for range 16 {
+		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("…", 4000))
 	}
-	if _, err := n.try("ann", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: "tide"}}); err == nil || entity.Public(err).Code != entity.TooLarge {
-		t.Errorf("the search ends with %v", err)
+	many := strings.Repeat("a-", 100) + "a" // Each text counts for each word.
+	if _, last, _ := n.findAll("ann", 0, &pb.Sought{Words: many}, 0); last.Unindexed == 0 {
+		t.Error("all texts were read")
+	}
+	n.wantFound("ann", "kingfisher", 0)
+}
+
+func TestABlockWithTooManyTermsIsStillSearched(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann")
+	n.say("ann", in, 1, "kingfisher")
+	n.say("ann", in, 70, strings.Repeat("a ", 2000))
+	if n.catchUp(); n.indexHas("kingfisher") {
+		t.Error("the block has all terms")
+	}
+	n.wantFound("ann", "kingfisher", 1)
+}
+
+// Eve fills the limits of a page with posts of a second account, which she may not read either. If these counted, one more post with
+// a word would end the page, and tell her that somebody else's hidden post has it.
+func TestNoPageEndsBecauseOfAHiddenPost(t *testing.T) {
+	n := newNode(t, "step_reads", 2000, "query_asks", 200)
+	in := n.tribe("ann", "eve")
+	n.say("ann", in, 260, "hello")
+	for i := range 700 {
+		who := fmt.Sprint("eve", i%210)
+		_, _ = n.try(who, &pb.JoinRequest{ConversationId: in}) // They may be a member.
+		do[*pb.SendResponse](n, who, &pb.SendRequest{ConversationId: in, Content: text("pregnant"), Readers: &pb.Readers{Kind: pb.Readers_FRIENDS}})
+	}
+	n.settle()
+	n.catchUp()
+	page := func(word string) proto.Message {
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+	}
+	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) {
+		t.Errorf("a hidden word gets %v, and one that nobody has written %v", hidden, absent)
 	}
 }

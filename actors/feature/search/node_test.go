@@ -160,6 +160,13 @@ func (n *node) group(members ...string) uint64 {
 	return id
 }
 
+// tribe founds a public tribe with one more member.
+func (n *node) tribe(owner, member string) uint64 {
+	id := do[*pb.CreateTribeResponse](n, owner, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	do[*pb.JoinResponse](n, member, &pb.JoinRequest{ConversationId: id})
+	return id
+}
+
 func text(s string) *pb.Content { return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: s}}} }
 
 // say sends a text so many times, and returns the last seq.

@@ -6,10 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/blevesearch/snowballstem"
-	"github.com/blevesearch/snowballstem/english"
-	"github.com/blevesearch/snowballstem/russian"
-
 	"kith/actors/entity"
 )
 
@@ -31,8 +27,9 @@ type manner struct {
 
 // A phrases is what somebody looks for. A text must have all of them.
 type phrases struct {
-	all  []phrase
-	text terms // of the text that was looked at last
+	all   []phrase
+	text  terms // of the text that was looked at last
+	stems stems // of that text only: what a hidden one has must not change what is found
 }
 
 // A phrase has words that must stand together: those in quotation marks, and those that were typed without a space, as in "wi-fi".
@@ -53,7 +50,7 @@ func parsePhrases(typed string, m manner) (*phrases, error) {
 	if len(typed) > utf8.UTFMax*maxSoughtChars || utf8.RuneCountInString(typed) > maxSoughtChars || len(strings.Fields(typed)) > maxSoughtWords {
 		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxSoughtWords, maxSoughtChars)
 	}
-	p := &phrases{}
+	p := &phrases{stems: stems{map[string]string{}, maxTextStems}}
 	for i, part := range strings.Split(strings.Map(plainQuotes, typed), `"`) {
 		if i%2 == 1 {
 			p.add(part, nil)
@@ -83,7 +80,7 @@ func (p *phrases) add(text string, m *manner) {
 		case t.unspaced:
 			w.begins = true // In the text, the last character may be followed by another one.
 		case m != nil && i == len(p.text.all)-1:
-			w.begins, w.forgive = m.names || letters >= leastBegun, m.forgive && letters >= leastForgiven
+			w.begins, w.forgive = m.names || letters >= leastBegun, m.forgive && letters >= leastForgiven && !bytes.ContainsAny(w.term, "0123456789")
 			if !m.names && letters >= leastBegun {
 				w.stem = stemOf(w.term)
 				w.root = rootOf(w.stem)
@@ -94,6 +91,15 @@ func (p *phrases) add(text string, m *manner) {
 	if len(words) > 0 {
 		p.all = append(p.all, words)
 	}
+}
+
+// weight returns about how many times as long as one word the phrases take for a text.
+func (p *phrases) weight() uint64 {
+	words := 0
+	for _, phrase := range p.all {
+		words += len(phrase)
+	}
+	return uint64(1 + words/4)
 }
 
 // forgives reports whether a typo is forgiven in any word.
@@ -107,10 +113,11 @@ func (p *phrases) in(text string) (found []span, all bool) {
 		return nil, true
 	}
 	p.text.split(text)
+	clear(p.stems.known)
 	for _, words := range p.all {
 		before := len(found)
 		for i := 0; i+len(words) <= len(p.text.all); i++ {
-			if words.at(&p.text, i) {
+			if p.at(words, i) {
 				found = append(found, span{p.text.all[i].from, p.text.all[i+len(words)-1].to})
 			}
 		}
@@ -122,48 +129,26 @@ func (p *phrases) in(text string) (found []span, all bool) {
 	return found, true
 }
 
-// at reports whether a text has the phrase from a term on.
-func (words phrase) at(text *terms, first int) bool {
+// at reports whether the text has a phrase from a term on.
+func (p *phrases) at(words phrase, first int) bool {
 	for i := range words {
-		if !words[i].finds(text.at(first + i)) {
+		if !words[i].finds(p.text.at(first+i), &p.stems) {
 			return false
 		}
 	}
 	return true
 }
 
-func (w *word) finds(term []byte) bool {
+func (w *word) finds(term []byte, known *stems) bool {
 	switch {
 	case term[0] != w.term[0]:
 		return false
 	case bytes.HasPrefix(term, w.term) && (w.begins || len(term) == len(w.term)):
 		return true
-	case w.stem != "" && bytes.HasPrefix(term, w.root) && stemOf(term) == w.stem:
+	case w.stem != "" && bytes.HasPrefix(term, w.root) && known.has(term, w.stem):
 		return true
 	}
 	return w.forgive && oneTypoApart(term, w.term)
-}
-
-// stemOf returns the stem of an English or a Russian word, and nothing for other scripts.
-func stemOf(term []byte) string {
-	env := snowballstem.NewEnv(string(term))
-	switch first, _ := utf8.DecodeRune(term); {
-	case 'a' <= first && first <= 'z':
-		english.Stem(env)
-	case 'а' <= first && first <= 'я':
-		russian.Stem(env)
-	default:
-		return ""
-	}
-	return env.Current()
-}
-
-// rootOf returns what the forms of a stem begin with. The English stemmer may change a last letter: "happy" has the stem "happi".
-func rootOf(stem string) []byte {
-	if len(stem) > 2 && strings.ContainsAny(stem[len(stem)-1:], "iey") {
-		stem = stem[:len(stem)-1]
-	}
-	return []byte(stem)
 }
 
 // oneTypoApart reports whether a letter after the first one was left out, added, mistyped or swapped with the next.

@@ -1,6 +1,6 @@
 // Package search finds messages, people and conversations.
 //
-// terms.go cuts texts into terms, and phrases.go compares them with what somebody has typed. index.go keeps the index,
+// terms.go cuts texts into terms, and phrases.go and stems.go compare them with what somebody has typed. index.go keeps the index,
 // walk.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
 // search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
 package search
@@ -48,12 +48,13 @@ const (
 	pageRows   = 32 << 10
 	pageMisses = 4000
 	pageFresh  = 8000
-	// pageBytes ends a search in hundreds of dialogs that are full of long texts, after about half a second.
-	pageBytes = 4 * walkBytes
+	// pageBytes is for long texts. It takes about 0.3 s.
+	pageBytes = 32 << 20
 	// Each conversation may read so much, whatever the others have read.
 	leastRows   = 16
 	leastMisses = 16
 	leastFresh  = 2 * maxFresh
+	leastBytes  = 128 << 10
 )
 
 func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessagesResponse, error) {
@@ -66,9 +67,6 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 			// After an error the user is no longer a member, or the conversation is damaged. The others can be searched.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
 				p.add(said)
-			}
-			if p.bytes > pageBytes {
-				return 0, entity.Errorf(entity.TooLarge, "this search would read too much; choose a shorter time, or search in one conversation")
 			}
 		}
 		return next, nil
@@ -149,6 +147,7 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 	req.Most = &pb.SearchEffort{
 		Rows:   max(leastRows, (pageRows-min(p.rows, pageRows))/2),
 		Misses: max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, 8))),
+		Bytes:  max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
 		Fresh:  max(leastFresh, pageFresh/uint32(among)),
 	}
 	switch before := cmp.Or(p.sought.Before, math.MaxInt64); {

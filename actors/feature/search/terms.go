@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"unicode"
 	"unicode/utf8"
 
@@ -37,7 +38,7 @@ func (ts *terms) split(text string) {
 	for i := 0; i < len(text); {
 		r, size := rune(text[i]), 1
 		if r >= utf8.RuneSelf {
-			r, size = utf8.DecodeRuneInString(text[i:])
+			r, size = compose(text[i:])
 		}
 		class, at := classOf(r), span{i, i + size}
 		switch i += size; {
@@ -57,6 +58,21 @@ func (ts *terms) split(text string) {
 	}
 }
 
+// compose returns the first character of a text. Some systems write "й", Korean syllables and voiced kana in several parts.
+func compose(text string) (r rune, size int) {
+	for r, size = utf8.DecodeRuneInString(text); ; {
+		part, more := utf8.DecodeRuneInString(text[size:])
+		if part != 0x0306 && part != 0x3099 && part != 0x309A && part != 0xFF9E && part != 0xFF9F && (part < 0x1161 || part > 0x11FF) {
+			return r, size
+		}
+		whole := []rune(norm.NFKC.String(string([]rune{r, part})))
+		if len(whole) != 1 {
+			return r, size
+		}
+		r, size = whole[0], size+more
+	}
+}
+
 // extend adds a character to the last term.
 func (ts *terms) extend(r rune, class class, at span) {
 	t := &ts.all[len(ts.all)-1]
@@ -73,8 +89,8 @@ const (
 	between  class = iota // it separates terms
 	letter                // also a digit
 	unspaced              // a letter of a script without spaces
-	emoji
-	silent // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
+	emoji                 // also the sign of a currency
+	silent                // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
 )
 
 func classOf(r rune) class {
@@ -84,9 +100,11 @@ func classOf(r rune) class {
 			return letter
 		}
 		return between
-	case isAccent(r), unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
+	case isCommonHan(r):
+		return unspaced
+	case isAccent(r), r == tatweel, unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
 		return silent
-	case unicode.Is(unicode.So, r):
+	case unicode.In(r, unicode.So, unicode.Sc):
 		return emoji
 	case !unicode.In(r, unicode.L, unicode.N, unicode.M):
 		return between
@@ -96,6 +114,12 @@ func classOf(r rune) class {
 	return letter
 }
 
+// tatweel stretches an Arabic word.
+const tatweel = '\u0640'
+
+// isCommonHan saves most Chinese characters a search in Unicode's tables.
+func isCommonHan(r rune) bool { return 0x4E00 <= r && r <= 0x9FFF }
+
 // isAccent reports whether a character is an accent, or a vowel sign of Hebrew or Arabic. The marks of other scripts are parts of their words.
 func isAccent(r rune) bool { return 0x0300 <= r && r <= 0x065F && unicode.Is(unicode.Mn, r) }
 
@@ -104,12 +128,13 @@ func fold(b []byte, r rune, class class) []byte {
 	switch r = unicode.ToLower(r); {
 	case r < utf8.RuneSelf:
 		return append(b, byte(r))
-	case 'а' <= r && r <= 'я', class == emoji: // "й" is a letter of its own.
+	case 'а' <= r && r <= 'я', class == emoji, isCommonHan(r): // "й" is a letter of its own.
 		return utf8.AppendRune(b, r)
 	case class == unspaced:
 		return norm.NFKC.AppendString(b, string(r))
-	case r == 'ß':
-		return append(b, "ss"...)
+	}
+	if i := slices.Index([]rune("ßæœłøđðħþ"), r); i >= 0 { // Unicode does not take these apart.
+		return append(b, [...]string{"ss", "ae", "oe", "l", "o", "d", "d", "h", "th"}[i]...)
 	}
 	before := len(b)
 	for _, part := range norm.NFKD.String(string(r)) {

@@ -35,6 +35,14 @@ func TestWhatAWordFinds(t *testing.T) {
 		{typed: "서울", text: "서울에서", want: "서울"},
 		{typed: "ข้าว", text: "กินข้าวหรือยัง", want: "ข้าว"},
 		{typed: "👍", text: "good👍🏽", want: "👍🏽"},
+		{typed: "한국", text: "\u1112\u1161\u11ab\u1100\u116e\u11a8.pdf", want: "\u1112\u1161\u11ab\u1100\u116e\u11a8"},
+		{typed: "ガイド", text: "ｶﾞｲﾄﾞ カ\u3099イト\u3099", want: "ｶﾞｲﾄﾞ|カ\u3099イト\u3099"},
+		{typed: "lodz oeuvre duoc", text: "Łódź œuvre được", want: "Łódź|œuvre|được"},
+		{typed: "كتب", text: "كتـــب", want: "كتـــب"},
+		{typed: "possibility", text: "possibilities", want: "possibilities"},
+		{typed: "die", text: "dying", want: "dying"},
+		{typed: "€", text: "5€", want: "€"},
+		{typed: "123456", text: "123457", forgive: true},
 		{typed: "an", text: "another"},
 		{typed: strings.Repeat("a", 70), text: strings.Repeat("a", 90), want: strings.Repeat("a", 90)},
 		{typed: "recieve", text: "receive"},
@@ -77,7 +85,7 @@ func FuzzTexts(f *testing.F) {
 				t.Fatalf("%q has the term %q", text, term)
 			}
 			for _, words := range p.all {
-				if words[0].finds(all.at(i)) && shelfOf(words[0].term) != shelfOf(all.at(i)) {
+				if words[0].finds(all.at(i), nil) && shelfOf(words[0].term) != shelfOf(all.at(i)) {
 					t.Fatalf("%q finds %q on another shelf", words[0].term, all.at(i))
 				}
 			}

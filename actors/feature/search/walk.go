@@ -13,32 +13,39 @@ const (
 	// A walk first reads so many blocks at once, and then twice as many each time. A frequent word is found in the first ones.
 	firstBlocks = 4
 	mostBlocks  = 512
-	// blockReads is the most rows that the messages of one block can cost: each is read with its author and its readers.
-	blockReads = 7 * blockSeqs
-	// walkBytes is after how many bytes a walk ends. 16 MiB: one word in several million usual messages.
-	walkBytes = 16 << 20
+	// veiledRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
+	veiledRows = blockSeqs
 )
 
 // A walk goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
 // of the reader: whoever uses it must read each message through the reader's Reach.
+//
+// Where it gives up must not depend on the words of messages that the reader may not see. Otherwise they could fill its limits up
+// to the last unit with a second account, and so test whether one hidden post has a word.
 type walk struct {
 	v       *entity.View
 	phrases *phrases
 	author  uint32 // 0: any
 	kind    pb.Sought_Kind
+	since   int64 // Unix milliseconds; older messages need not be yielded
+	veiled  bool  // other people's messages in the intervals may be hidden
 	yield   func(seq uint64) bool
 
-	most, effort pb.SearchEffort
-	unindexed    uint64        // seqs that it has skipped
-	stopped      *entity.Event // the last message that it has not looked at, if it has given up
-	begun        bool          // it has done a block
+	most      *pb.SearchEffort
+	effort    pb.SearchEffort
+	in        *pb.Interval  // where it is
+	stems     stems         // of the terms in the index
+	unindexed uint64        // seqs that it has skipped
+	stopped   *entity.Event // the last message that it has not looked at, if it has given up
 }
 
 // run walks through the intervals below a seq.
 func (w *walk) run(intervals []*pb.Interval, before uint64) {
 	through := indexedThrough(w.v)
+	w.stems.known = map[string]string{}
 	for _, in := range slices.Backward(intervals) {
 		last := before - 1
+		w.in = in
 		if in.Through != 0 {
 			last = min(last, in.Through)
 		}
@@ -53,58 +60,57 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 	if goOn = true; from > last {
 		return true
 	}
-	block := last / blockSeqs
 	skim(w.v, from, last, func(seq uint64, author uint32, body []byte) bool {
-		if w.effort.Fresh >= w.most.Fresh {
+		if w.effort.Fresh >= w.most.GetFresh() || w.effort.Bytes >= w.most.GetBytes() {
 			w.unindexed += seq - from + 1
 			return false
 		}
-		if seq/blockSeqs != block {
-			block, w.begun = seq/blockSeqs, true
-			if w.tired() {
-				goOn = w.stop(from, seq)
-				return false
-			}
+		if w.effort.Fresh++; w.author != 0 && author != w.author {
+			return true
 		}
-		w.effort.Bytes += uint64(len(body))
-		if w.effort.Fresh++; w.author == 0 || author == w.author {
-			if c := contentIn(body); c != nil && hasKind(c, w.kind) {
-				if _, has := w.phrases.in(textOf(c)); has {
-					goOn = w.yield(seq)
-				}
+		w.read(len(body))
+		if c := contentIn(body); c != nil && hasKind(c, w.kind) {
+			if _, has := w.phrases.in(textOf(c)); has {
+				goOn = w.yield(seq)
 			}
 		}
 		return goOn
 	})
-	w.begun = true
 	return goOn
 }
 
-// inIndex looks up the messages in [from, last], and reports whether the walk goes on.
+// read counts a text that is compared with the phrases.
+func (w *walk) read(bytes int) { w.effort.Bytes += uint64(bytes) * w.phrases.weight() }
+
+// inIndex looks up the messages in [from, last], and reports whether the walk goes on. It always does one block.
 func (w *walk) inIndex(from, last uint64) bool {
-	if from > last {
-		return true
-	}
 	words := w.lookups()
-	for end, size := last/blockSeqs+1, uint64(firstBlocks); end > from/blockSeqs; size = min(2*size, mostBlocks) {
-		if w.effort.Rows >= w.most.Rows {
-			return w.stop(from, min(last, end*blockSeqs-1))
+	rows := uint32(len(words)) // for each block; also if fewer are read, which depends on hidden messages
+	if w.veiled {
+		rows = veiledRows
+	}
+	for top, size := last, uint64(firstBlocks); from <= last; size = min(2*size, mostBlocks) {
+		if last < top && w.effort.Rows >= w.most.GetRows() {
+			return w.stop(from, last)
 		}
-		first := end - min(size, end-from/blockSeqs)
-		w.effort.Rows += uint32(end-first) * uint32(len(words)) // Also if fewer are read: that depends on messages which the reader may not see.
+		end := last/blockSeqs + 1
+		first := end - min(size, end-from/blockSeqs, uint64(max(1, (w.most.GetRows()-min(w.effort.Rows, w.most.GetRows()))/rows)))
+		w.effort.Rows += uint32(end-first) * rows
 		for i, set := range slices.Backward(w.having(words, first, end)) {
-			base := (first + uint64(i)) * blockSeqs
-			if w.tired() {
-				return w.stop(from, min(last, base+blockSeqs-1))
+			if last < top && (w.effort.Misses >= w.most.GetMisses() || w.effort.Bytes >= w.most.GetBytes()) {
+				return w.stop(from, last)
 			}
+			base := (first + uint64(i)) * blockSeqs
 			for offset := range set.downwards() {
 				if seq := base + uint64(offset); from <= seq && seq <= last && !w.yield(seq) {
 					return false
 				}
 			}
-			w.begun = true
+			last = max(base, 1) - 1
 		}
-		end = first
+		if size == 2*firstBlocks && w.since > 0 && from <= last { // It takes as long as the blocks so far.
+			from = max(from, w.v.FirstSince(w.since))
+		}
 	}
 	return true
 }
@@ -134,7 +140,7 @@ func (w *walk) having(words []word, first, end uint64) []offsets {
 		if i > 0 {
 			sets = make([]offsets, len(all))
 		}
-		w.effort.Bytes += lookUp(w.v, &words[i], first, sets)
+		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first] = w.lookUp(&words[i], block, row) })
 		for b := range all {
 			all[b].keep(sets[b])
 		}
@@ -145,10 +151,23 @@ func (w *walk) having(words []word, first, end uint64) []offsets {
 	return all
 }
 
-// tired reports whether the walk must not begin another block. It ends only between two blocks, so that its end does not
-// point at a message which the reader may not see.
-func (w *walk) tired() bool {
-	return w.begun && (w.effort.Misses >= w.most.Misses || w.effort.Bytes >= walkBytes || w.v.ReadsLeft() < blockReads)
+// lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
+// finds all terms with its root.
+func (w *walk) lookUp(word *word, block uint64, row []byte) offsets {
+	reach, first := entity.Reach{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
+	if w.veiled || !reach.Covers(first) || !reach.Covers(first+blockSeqs-1) || w.effort.Bytes >= w.most.GetBytes() {
+		found, covered := findIn(row, word, nil), offsets{}
+		for offset := range found.downwards() {
+			if reach.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.
+				covered.add(offset)
+			}
+		}
+		return covered
+	}
+	before := len(w.stems.known)
+	set := findIn(row, word, &w.stems)
+	w.effort.Bytes += uint64(len(row) + (len(w.stems.known)-before)*stemBytes)
+	return set
 }
 
 // stop gives up, unless there is no message in [from, last] anyway. It reports whether the walk goes on.

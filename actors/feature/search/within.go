@@ -30,8 +30,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	if err != nil {
 		return nil, err
 	}
-	w := &walk{v: v, phrases: phrases, kind: sought.Kind}
-	w.most.Rows, w.most.Misses, w.most.Fresh = req.Most.GetRows(), req.Most.GetMisses(), req.Most.GetFresh()
+	w := &walk{v: v, phrases: phrases, kind: sought.Kind, since: sought.Since, most: req.Most, veiled: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		if w.author = m.GetNumber(); w.author == 0 {
@@ -41,13 +40,16 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	reach := v.Reach(v.Caller())
 	w.yield = func(seq uint64) bool {
 		e, sent, err := conversation.MessageWithin(v, seq, reach)
+		if err != nil && !w.veiled { // They have deleted it for themselves, or it has expired.
+			w.effort.Misses++
+		}
 		if err != nil || sent.Content == nil {
-			return true // It costs the reader nothing, or they could count what they may not see.
+			return true
 		}
 		if v.Happened(e).UnixMilli() < sought.Since {
 			return false
 		}
-		w.effort.Bytes += uint64(sent.SizeVT() + readingBytes)
+		w.read(sent.SizeVT())
 		if found := show(v, e, sent.Content, phrases, sought); found != nil {
 			resp.Found = append(resp.Found, found)
 		} else {
@@ -56,7 +58,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		return len(resp.Found) < int(req.Limit)
 	}
 	if v.Head().At >= sought.Since {
-		w.run(reach.Intervals, endOf(v, req))
+		v.Unlimited(func() { w.run(reach.Intervals, endOf(v, req)) })
 	}
 	if e := w.stopped; e != nil && v.Happened(e).UnixMilli() >= sought.Since {
 		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.Happened(e).UnixMilli()}
@@ -64,9 +66,6 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	resp.Effort, resp.Unindexed = &w.effort, w.unindexed
 	return resp, nil
 }
-
-// readingBytes is what it costs to read a message through the Reach, as bytes of text that take as long.
-const readingBytes = 512
 
 // nobody is the number of an author who was never a member. They are looked for like a member who has not written,
 // because the reply must not say who the members are.

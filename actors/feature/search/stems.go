@@ -1,0 +1,63 @@
+package search
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/blevesearch/snowballstem"
+	"github.com/blevesearch/snowballstem/english"
+	"github.com/blevesearch/snowballstem/russian"
+)
+
+// A stems has the stems that were computed for some terms. Each takes as long as reading stemBytes.
+type stems struct {
+	known map[string]string
+	most  int // no other terms have a stem when so many are known; 0: any number
+}
+
+const (
+	stemBytes = 128
+	// maxTextStems bounds the stems of one text. Only a text that was made for it has so many different words with the root of
+	// the one that is looked for.
+	maxTextStems = 32
+)
+
+// has reports whether a term has a stem. Without stems, it may.
+func (s *stems) has(term []byte, stem string) bool {
+	if s == nil {
+		return true
+	}
+	own, ok := s.known[string(term)]
+	if !ok && (s.most == 0 || len(s.known) < s.most) {
+		own = stemOf(term)
+		s.known[string(term)] = own
+	}
+	return own == stem
+}
+
+// stemOf returns the stem of an English or a Russian word, and nothing for other scripts.
+func stemOf(term []byte) string {
+	env := snowballstem.NewEnv(string(term))
+	switch first, _ := utf8.DecodeRune(term); {
+	case 'a' <= first && first <= 'z':
+		english.Stem(env)
+	case 'а' <= first && first <= 'я':
+		russian.Stem(env)
+	default:
+		return ""
+	}
+	return env.Current()
+}
+
+// rootOf returns what the forms of a stem begin with. The English stemmer may change last letters: "happy", "possibility" and
+// "dying" have the stems "happi", "possibl" and "die".
+func rootOf(stem string) []byte {
+	switch {
+	case len(stem) < 3:
+	case strings.HasSuffix(stem, "ie"):
+		stem = stem[:len(stem)-2]
+	case strings.ContainsAny(stem[len(stem)-1:], "iey"), strings.HasSuffix(stem, "bl"):
+		stem = stem[:len(stem)-1]
+	}
+	return []byte(stem)
+}
