@@ -36,7 +36,7 @@ var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 	entity.Query(rate),
 	entity.Command(setFrequent),
 	entity.Command(forgetFrequent),
-}, Trial: entity.Trial{Values: map[string][]string{"cursor": {""}}}}
+}, Trial: entity.Trial{Values: map[string][]string{"words": {"a", "town", "sqare"}, "from": {""}, "kind": {"KIND_UNSPECIFIED"}}}}
 
 const (
 	// The messages of a page. 50 excerpts fit into a frame, whatever they contain.
