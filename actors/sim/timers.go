@@ -376,7 +376,7 @@ func (d *driver) rest() {
 		w.fail("at rest: %s", problem)
 	}
 	d.compareIndex(now)
-	d.findGone()
+	d.findGone(now)
 }
 
 // lastRest is like rest, but first corrects the clock and waits until nothing is scheduled any
@@ -434,8 +434,8 @@ func (d *driver) compareIndex(now time.Time) {
 	}
 }
 
-// findGone searches every row for texts that nobody may read any more.
-func (d *driver) findGone() {
+// findGone searches every row for texts that nobody may read any more. All timers up to now have run.
+func (d *driver) findGone(now time.Time) {
 	readable := d.w.check.oracle.words()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
@@ -446,7 +446,7 @@ func (d *driver) findGone() {
 		if table == "AdminLogRow" {
 			row := &pb.AdminLogRow{}
 			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
-			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(d.w.core.Now(), row.Act); problem != "" {
+			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(now, row.Act); problem != "" {
 				d.w.fail("at rest: %s", problem)
 			}
 			continue

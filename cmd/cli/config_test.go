@@ -55,6 +55,7 @@ data_dir = "/var/lib/kith"
 origins = ["https://app.example.org", "http://localhost:3000"]
 web = false
 docs = false
+search = false
 max_connections = 500
 max_connections_per_address = 50
 max_unauthenticated = 100
