@@ -111,6 +111,8 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 	head := adminLogHead.Edit(tx)
 	if head.Last++; head.Last == 1 {
 		tx.TellAtUnsigned(nil, tx.Now().Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+	} else if last, _ := adminLog.Get(tx, pb.AdminLogRowKey{Number: head.Last - 1}); last.GetAct().GetAt() > row.Act.At {
+		tx.TellAtUnsigned(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock was set back, so the timer may be too late for this entry.
 	}
 	adminLogHead.Put(tx, head)
 	adminLog.Put(tx, pb.AdminLogRowKey{Number: head.Last}, row)
@@ -168,22 +170,31 @@ func overdue(v entity.Viewer, act *pb.AdminAct) bool {
 
 // PurgeAdminLog deletes a page of old entries, and sets the timer for the next. The sweep of the kernel would be up to eight hours late.
 func PurgeAdminLog(tx *entity.Tx) {
-	looked := 0
+	var stay pb.AdminLogRowKey // the first entry that stays
+	oldest, looked := int64(math.MaxInt64), 0
 	for key, row := range adminLog.Scan(tx, nil) {
-		if looked++; looked < actsAtOnce && overdue(tx, row.Act) {
-			continue
-		}
-		if looked > 1 {
-			adminLog.DeleteRange(tx, pb.AdminLogRowKey{}, key)
-		}
-		if overdue(tx, row.Act) {
-			tx.Continue(&pb.PurgeAdminLogRequest{})
+		// If the clock was set back, an entry may be older than one before it. Then that one is too old as well.
+		if aged := tx.Now().Sub(time.UnixMilli(row.Act.At)) >= adminLogLife; aged || oldest == math.MaxInt64 && overdue(tx, row.Act) {
+			stay.Number, oldest = key.Number+1, math.MaxInt64
 		} else {
-			tx.TellAtUnsigned(nil, time.UnixMilli(row.Act.At).Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+			oldest = min(oldest, row.Act.At)
 		}
+		if looked++; looked == actsAtOnce {
+			break
+		}
+	}
+	if oldest == math.MaxInt64 && looked < actsAtOnce {
+		ClearAdminLog(tx)
 		return
 	}
-	ClearAdminLog(tx)
+	if stay.Number > 0 {
+		adminLog.DeleteRange(tx, pb.AdminLogRowKey{}, stay)
+	}
+	if oldest == math.MaxInt64 {
+		tx.Continue(&pb.PurgeAdminLogRequest{})
+	} else {
+		tx.TellAtUnsigned(nil, time.UnixMilli(oldest).Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+	}
 }
 
 // ClearAdminLog deletes the whole admin log.
