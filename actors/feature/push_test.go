@@ -182,7 +182,7 @@ func (p *pocket) want(when string, want ...string) {
 	p.wantSent(when, p.owe(), want...)
 }
 
-const takenBack = "back This message was deleted."
+const takenBack, blanked = "back This message was deleted.", "back New message"
 
 func TestANotificationSaysAsMuchAsThePersonAllows(t *testing.T) {
 	p := newPocket(t)
@@ -327,7 +327,7 @@ func TestOnlyWhatADeviceShowsIsTakenBack(t *testing.T) {
 	p.after(2 * time.Hour)
 	p.want("expired", takenBack)
 	p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, p.group)
-	p.want("removed", takenBack)
+	p.want("removed", blanked)
 }
 
 func TestWhatWasShownIsTakenBackAlsoBehindABlock(t *testing.T) {
@@ -335,7 +335,7 @@ func TestWhatWasShownIsTakenBackAlsoBehindABlock(t *testing.T) {
 	p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
 	p.run("bob/laptop", "Privacy.Block", `user_id: "ann"`)
-	p.want("blocked", takenBack)
+	p.want("blocked", blanked)
 }
 
 func TestALargeGroupPushesOnlyMentionsUnlessAsked(t *testing.T) {
@@ -485,6 +485,83 @@ func TestADeviceThatNeverComesGetsOnePushAnHour(t *testing.T) {
 	p.want("the next")
 	p.run("bob", "Devices.Connect", "")
 	p.want("it has connected", "Ann Lee|more")
+}
+
+func TestALivelyGroupSilencesNobodyElseAndDelaysNoTakingBack(t *testing.T) {
+	p := newPocket(t, "max_unanswered_pushes", 1)
+	p.say("cat", p.group, "tulips")
+	p.want("the first", "Garden|cat: tulips")
+	p.say("cat", p.group, "roses")
+	seq := p.say("ann", p.direct, "fire")
+	p.want("another conversation", "Ann Lee|fire")
+	p.revoke(p.direct, seq)
+	p.want("revoked", takenBack)
+	p.moveTime(time.Hour)
+	p.want("after an hour", "Garden|cat: roses")
+}
+
+func TestNoDeviceKeepsATextThatWasEditedOrHidden(t *testing.T) {
+	p := newPocket(t, "large_above", 2, "small_below", 2)
+	edit := func(in, seq uint64, text string) {
+		p.run("ann", "Messages.Edit", "conversation_id: %d seq: %d content {text {text: %q}}", in, seq, text)
+	}
+	older := p.say("ann", p.direct, "hello")
+	seq := p.say("ann", p.direct, "my password is hunter2")
+	p.want("before", "Ann Lee|my password is hunter2")
+	edit(p.direct, seq, "oops")
+	p.want("edited", "Ann Lee|oops")
+	edit(p.direct, older, "hi")
+	p.want("another one was edited")
+	p.run("bob/laptop", "Dialogs.SetHidden", "conversation_id: %d hidden: true", p.direct)
+	p.want("hidden", blanked)
+
+	seq = p.say("ann", p.group, "@bob insult")
+	p.want("a mention", "Garden|Ann Lee: @bob insult")
+	edit(p.group, seq, "hi")
+	if got := p.send(p.owe()); len(got) != 1 || strings.Contains(got[0], "insult") {
+		t.Errorf("after the edit pushed %q", got)
+	}
+}
+
+func TestANewTokenGetsWhatItsDeviceIsOwed(t *testing.T) {
+	p := newPocket(t)
+	seq := p.say("ann", p.direct, "insult")
+	p.want("before", "Ann Lee|insult")
+	p.say("cat", p.group, "owed")
+	due := p.owe()
+	p.run("bob", "Push.Register", `address {provider: FCM token: "rotated"}`)
+	p.wantSent("what was owed", due, "Garden|cat: owed")
+	p.revoke(p.direct, seq)
+	p.want("revoked", takenBack)
+}
+
+func TestATokenEndsWhenItsDeviceBeginsAnew(t *testing.T) {
+	p := newPocket(t, "device_life", 30*24*time.Hour)
+	wantNone := func(who string) {
+		if got := p.run(who, "Push.Get", "").(*pb.GetPushResponse).Registered; got != 0 {
+			t.Errorf("the phone of %s has a token of %s", who, got)
+		}
+	}
+	p.run("zoe", "Logins.Enter", `first{id:1 credential{way:MAIL name:"+mail"}} create:true network:"home"`)
+	p.register("zoe", `provider: FCM token: "of-a-thief"`)
+	p.run("zoe", "Logins.Enter", `first{id:2 credential{way:MAIL name:"+mail"}} network:"home"`)
+	wantNone("zoe")
+	for range 8 { // Bob's phone leaves the list.
+		p.run("bob/laptop", "Devices.Connect", "")
+		p.after(5 * 24 * time.Hour)
+	}
+	p.run("bob", "Devices.Connect", "")
+	wantNone("bob")
+}
+
+func TestARefusedReplacementLeavesNoRevokedText(t *testing.T) {
+	p := newPocket(t)
+	seq := p.say("ann", p.direct, "insult")
+	p.want("before", "Ann Lee|insult")
+	p.revoke(p.direct, seq)
+	p.say("ann", p.direct, "next")
+	p.outcome = pb.SettlePushRequest_REFUSED
+	p.want("both are tried once", "Ann Lee|next", takenBack)
 }
 
 func TestNoRowHasATokenAndNoneIsLeftOfAnErasedPerson(t *testing.T) {

@@ -84,6 +84,7 @@ const (
 	SettlePushRequest_TAKEN_BACK          SettlePushRequest_Outcome = 2
 	SettlePushRequest_FAILED              SettlePushRequest_Outcome = 3 // It is tried again.
 	SettlePushRequest_DEAD                SettlePushRequest_Outcome = 4 // The provider does not know the token.
+	SettlePushRequest_REFUSED             SettlePushRequest_Outcome = 5 // It will never accept this notification.
 )
 
 // Enum value maps for SettlePushRequest_Outcome.
@@ -94,6 +95,7 @@ var (
 		2: "TAKEN_BACK",
 		3: "FAILED",
 		4: "DEAD",
+		5: "REFUSED",
 	}
 	SettlePushRequest_Outcome_value = map[string]int32{
 		"OUTCOME_UNSPECIFIED": 0,
@@ -101,6 +103,7 @@ var (
 		"TAKEN_BACK":          2,
 		"FAILED":              3,
 		"DEAD":                4,
+		"REFUSED":             5,
 	}
 )
 
@@ -1176,7 +1179,7 @@ type PushNews struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // New messages have seqs after this one,
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // and up to this one; 0: there are none.
-	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked, have expired, or have other readers now.
+	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked or edited, have expired, or have other readers now.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2131,6 +2134,7 @@ type PushPeekResponse struct {
 	// Unread messages, the latest first: for each author the latest one, and the latest that mentions the caller.
 	Messages      []*PushPeekResponse_Message `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`
 	Gone          []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
+	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`     // Those of `shown` that were edited, with only `seq` and `edited`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2210,6 +2214,13 @@ func (x *PushPeekResponse) GetMessages() []*PushPeekResponse_Message {
 func (x *PushPeekResponse) GetGone() []uint64 {
 	if x != nil {
 		return x.Gone
+	}
+	return nil
+}
+
+func (x *PushPeekResponse) GetEdited() []*PushPeekResponse_Message {
+	if x != nil {
+		return x.Edited
 	}
 	return nil
 }
@@ -2676,6 +2687,7 @@ type PushQueue struct {
 	Reminders     uint32                 `protobuf:"varint,4,opt,name=reminders,proto3" json:"reminders,omitempty"`                  // Since a provider last accepted one.
 	NotBefore     int64                  `protobuf:"varint,5,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // Nothing is sent until then, in Unix milliseconds.
 	EndsAt        int64                  `protobuf:"varint,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // Unix milliseconds.
+	Refusals      uint32                 `protobuf:"varint,7,opt,name=refusals,proto3" json:"refusals,omitempty"`                    // Since a provider last accepted one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2752,19 +2764,28 @@ func (x *PushQueue) GetEndsAt() int64 {
 	return 0
 }
 
+func (x *PushQueue) GetRefusals() uint32 {
+	if x != nil {
+		return x.Refusals
+	}
+	return 0
+}
+
 // A PushNotice is the state of one tag on one device. For a post, times of its PostNotice stand for the seqs.
 type PushNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Post           uint64                 `protobuf:"varint,2,opt,name=post,proto3" json:"post,omitempty"`
-	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                 // Messages up to this seq are settled.
-	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`             // Later ones were not looked at yet.
-	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                 // Seq of the message that the device was sent last; 0: none.
-	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                   // Of its last change.
-	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"` // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
-	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                   // It waits, because the person seems to be there.
-	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                 // An attempt has no known end, so the device may show `chosen` instead.
-	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`              // Seq of the message that was to be sent when the notice last changed.
+	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                           // Messages up to this seq are settled.
+	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                       // Later ones were not looked at yet.
+	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                           // Seq of the message that the device was sent last; 0: none.
+	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                             // Of its last change.
+	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`           // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
+	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                             // It waits, because the person seems to be there.
+	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                           // An attempt has no known end, so the device may show `chosen` instead.
+	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                        // Seq of the message that was to be sent when the notice last changed.
+	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                        // Of the message that is shown, as it was then.
+	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // No other message replaces it until then, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2869,6 +2890,20 @@ func (x *PushNotice) GetChosen() uint64 {
 	return 0
 }
 
+func (x *PushNotice) GetEdited() uint64 {
+	if x != nil {
+		return x.Edited
+	}
+	return 0
+}
+
+func (x *PushNotice) GetNotBefore() int64 {
+	if x != nil {
+		return x.NotBefore
+	}
+	return 0
+}
+
 // PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
 type PushRecalled struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2929,6 +2964,7 @@ type PushPeekResponse_Message struct {
 	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"` // The caller.
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`          // Its beginning.
 	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`      // For a message without a text: "Picture".
+	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`     // As in MessageSent.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2996,6 +3032,13 @@ func (x *PushPeekResponse_Message) GetPhrase() string {
 		return x.Phrase
 	}
 	return ""
+}
+
+func (x *PushPeekResponse_Message) GetEdited() uint64 {
+	if x != nil {
+		return x.Edited
+	}
+	return 0
 }
 
 var File_actors_feature_push_push_proto protoreflect.FileDescriptor
@@ -3108,7 +3151,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"token_turn\x18\x06 \x01(\x04R\ttokenTurn\x12!\n" +
 	"\fcollapse_key\x18\a \x01(\tR\vcollapseKey\x12\x12\n" +
 	"\x04tags\x18\b \x01(\rR\x04tags\x12+\n" +
-	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\"\xd1\x02\n" +
+	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\"\xde\x02\n" +
 	"\x11SettlePushRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
@@ -3116,7 +3159,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"token_turn\x18\x03 \x01(\x04R\ttokenTurn\x12<\n" +
 	"\aoutcome\x18\x04 \x01(\x0e2\".kith.v1.SettlePushRequest.OutcomeR\aoutcome\x12\x10\n" +
 	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12.\n" +
-	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"S\n" +
+	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"`\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05SHOWN\x10\x01\x12\x0e\n" +
@@ -3124,7 +3167,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"TAKEN_BACK\x10\x02\x12\n" +
 	"\n" +
 	"\x06FAILED\x10\x03\x12\b\n" +
-	"\x04DEAD\x10\x04\"(\n" +
+	"\x04DEAD\x10\x04\x12\v\n" +
+	"\aREFUSED\x10\x05\"(\n" +
 	"\x12SettlePushResponse\x12\x12\n" +
 	"\x04more\x18\x01 \x01(\bR\x04more\"0\n" +
 	"\x11RemindPushRequest\x12\x1b\n" +
@@ -3138,7 +3182,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xe7\x02\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xbb\x03\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3146,13 +3190,15 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\bdiscreet\x18\x04 \x01(\bR\bdiscreet\x12\x12\n" +
 	"\x04read\x18\x05 \x01(\x04R\x04read\x12=\n" +
 	"\bmessages\x18\x06 \x03(\v2!.kith.v1.PushPeekResponse.MessageR\bmessages\x12\x12\n" +
-	"\x04gone\x18\a \x03(\x04R\x04gone\x1as\n" +
+	"\x04gone\x18\a \x03(\x04R\x04gone\x129\n" +
+	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x1a\x8b\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
 	"\bmentions\x18\x03 \x01(\bR\bmentions\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
-	"\x06phrase\x18\x05 \x01(\tR\x06phrase\"\x1a\n" +
+	"\x06phrase\x18\x05 \x01(\tR\x06phrase\x12\x16\n" +
+	"\x06edited\x18\x06 \x01(\x04R\x06edited\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
@@ -3188,7 +3234,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at:z\x9a\xb5\x18v\b\x9a\x03\x1aMto end the notifications of an account when another one is used on its device0\x01@\x01X\x01b\x0fpush_token_lifej\auser_idr\x02at\"c\n" +
-	"\x0ePushEverything:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x9e\x02\n" +
+	"\x0ePushEverything:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xba\x02\n" +
 	"\tPushQueue\x12-\n" +
 	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PushNoticeR\anotices\x12\x14\n" +
 	"\x05turns\x18\x02 \x01(\x04R\x05turns\x12\x1e\n" +
@@ -3198,7 +3244,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\treminders\x18\x04 \x01(\rR\treminders\x12\x1d\n" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
-	"\aends_at\x18\x06 \x01(\x03R\x06endsAt:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xfe\x01\n" +
+	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xb5\x02\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3211,7 +3258,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04held\x18\b \x01(\bR\x04held\x12\x14\n" +
 	"\x05tried\x18\t \x01(\bR\x05tried\x12\x16\n" +
 	"\x06chosen\x18\n" +
-	" \x01(\x04R\x06chosen\"\x97\x01\n" +
+	" \x01(\x04R\x06chosen\x12\x16\n" +
+	"\x06edited\x18\v \x01(\x04R\x06edited\x12\x1d\n" +
+	"\n" +
+	"not_before\x18\f \x01(\x03R\tnotBefore\"\x97\x01\n" +
 	"\fPushRecalled\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\x83\f\n" +
@@ -3326,49 +3376,50 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	1,  // 16: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
 	53, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
 	52, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	53, // 19: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
-	2,  // 20: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	0,  // 21: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	50, // 22: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	5,  // 23: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	7,  // 24: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	9,  // 25: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	11, // 26: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	13, // 27: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	15, // 28: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
-	17, // 29: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
-	19, // 30: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
-	21, // 31: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
-	24, // 32: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	26, // 33: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
-	29, // 34: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	31, // 35: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	33, // 36: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
-	35, // 37: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	37, // 38: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	39, // 39: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	6,  // 40: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	8,  // 41: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	10, // 42: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	12, // 43: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	14, // 44: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	16, // 45: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	18, // 46: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	20, // 47: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	22, // 48: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
-	25, // 49: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	27, // 50: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
-	30, // 51: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	32, // 52: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	34, // 53: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
-	36, // 54: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	38, // 55: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	40, // 56: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	40, // [40:57] is the sub-list for method output_type
-	23, // [23:40] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	52, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	53, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
+	0,  // 22: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	50, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	5,  // 24: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	7,  // 25: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	9,  // 26: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	11, // 27: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	13, // 28: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	15, // 29: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
+	17, // 30: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
+	19, // 31: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
+	21, // 32: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
+	24, // 33: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	26, // 34: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
+	29, // 35: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	31, // 36: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	33, // 37: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
+	35, // 38: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	37, // 39: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	39, // 40: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	6,  // 41: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	8,  // 42: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	10, // 43: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	12, // 44: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	14, // 45: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	16, // 46: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
+	18, // 47: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
+	20, // 48: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
+	22, // 49: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	25, // 50: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	27, // 51: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	30, // 52: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	32, // 53: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	34, // 54: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	36, // 55: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	38, // 56: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	40, // 57: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	41, // [41:58] is the sub-list for method output_type
+	24, // [24:41] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }

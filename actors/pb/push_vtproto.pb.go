@@ -719,6 +719,7 @@ func (m *PushPeekResponse_Message) CloneVT() *PushPeekResponse_Message {
 	r.Mentions = m.Mentions
 	r.Text = m.Text
 	r.Phrase = m.Phrase
+	r.Edited = m.Edited
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -751,6 +752,13 @@ func (m *PushPeekResponse) CloneVT() *PushPeekResponse {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
 		r.Gone = tmpContainer
+	}
+	if rhs := m.Edited; rhs != nil {
+		tmpContainer := make([]*PushPeekResponse_Message, len(rhs))
+		for k, v := range rhs {
+			tmpContainer[k] = v.CloneVT()
+		}
+		r.Edited = tmpContainer
 	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -928,6 +936,7 @@ func (m *PushQueue) CloneVT() *PushQueue {
 	r.Reminders = m.Reminders
 	r.NotBefore = m.NotBefore
 	r.EndsAt = m.EndsAt
+	r.Refusals = m.Refusals
 	if rhs := m.Notices; rhs != nil {
 		tmpContainer := make([]*PushNotice, len(rhs))
 		for k, v := range rhs {
@@ -961,6 +970,8 @@ func (m *PushNotice) CloneVT() *PushNotice {
 	r.Held = m.Held
 	r.Tried = m.Tried
 	r.Chosen = m.Chosen
+	r.Edited = m.Edited
+	r.NotBefore = m.NotBefore
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2790,6 +2801,11 @@ func (m *PushPeekResponse_Message) MarshalToSizedBufferVT(dAtA []byte) (int, err
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Edited != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Edited))
+		i--
+		dAtA[i] = 0x30
+	}
 	if len(m.Phrase) > 0 {
 		i -= len(m.Phrase)
 		copy(dAtA[i:], m.Phrase)
@@ -2858,6 +2874,18 @@ func (m *PushPeekResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.Edited) > 0 {
+		for iNdEx := len(m.Edited) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Edited[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x42
+		}
 	}
 	if len(m.Gone) > 0 {
 		var pksize2 int
@@ -3357,6 +3385,11 @@ func (m *PushQueue) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Refusals != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Refusals))
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.EndsAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EndsAt))
 		i--
@@ -3426,6 +3459,16 @@ func (m *PushNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.NotBefore != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NotBefore))
+		i--
+		dAtA[i] = 0x60
+	}
+	if m.Edited != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Edited))
+		i--
+		dAtA[i] = 0x58
 	}
 	if m.Chosen != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Chosen))
@@ -4214,6 +4257,9 @@ func (m *PushPeekResponse_Message) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Edited != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Edited))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4253,6 +4299,12 @@ func (m *PushPeekResponse) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if len(m.Edited) > 0 {
+		for _, e := range m.Edited {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4433,6 +4485,9 @@ func (m *PushQueue) SizeVT() (n int) {
 	if m.EndsAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.EndsAt))
 	}
+	if m.Refusals != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Refusals))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4472,6 +4527,12 @@ func (m *PushNotice) SizeVT() (n int) {
 	}
 	if m.Chosen != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Chosen))
+	}
+	if m.Edited != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Edited))
+	}
+	if m.NotBefore != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.NotBefore))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8579,6 +8640,25 @@ func (m *PushPeekResponse_Message) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Phrase = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Edited", wireType)
+			}
+			m.Edited = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Edited |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -8862,6 +8942,40 @@ func (m *PushPeekResponse) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Gone", wireType)
 			}
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Edited", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Edited = append(m.Edited, &PushPeekResponse_Message{})
+			if err := m.Edited[len(m.Edited)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -9956,6 +10070,25 @@ func (m *PushQueue) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Refusals", wireType)
+			}
+			m.Refusals = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Refusals |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10195,6 +10328,44 @@ func (m *PushNotice) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Chosen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Edited", wireType)
+			}
+			m.Edited = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Edited |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field NotBefore", wireType)
+			}
+			m.NotBefore = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.NotBefore |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

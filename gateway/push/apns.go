@@ -52,7 +52,7 @@ func (s *apns) send(ctx context.Context, p *parcel) answer {
 	if token == "" {
 		return failure
 	}
-	body, err := json.Marshal(map[string]any{"aps": aps(p), "kith": json.RawMessage(p.text)})
+	body, err := compact(map[string]any{"aps": aps(p), "kith": json.RawMessage(p.text)})
 	if err != nil {
 		return failed(err)
 	}

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,6 +34,9 @@ type courier struct {
 func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if b := w.badges[person{t, user}]; b != nil && !b.dear {
+		delete(w.badges, person{t, user})
+	}
 	for _, target := range due {
 		w.hire(errand{t, user, target.DeviceId}, target)
 	}
@@ -123,6 +127,8 @@ func (w *Worker) attempt(c *courier, release func()) *pb.SettlePushRequest {
 		report.Outcome = pb.SettlePushRequest_DEAD
 	case a.retry:
 		report.Outcome, report.RetryAfterSeconds = pb.SettlePushRequest_FAILED, a.afterSeconds
+	case a.outcome == refused:
+		report.Outcome = pb.SettlePushRequest_REFUSED
 	case a.outcome == accepted && composed.Notification.Type == show:
 		report.Outcome, report.Seq = pb.SettlePushRequest_SHOWN, composed.Notification.Seq
 	case a.outcome == accepted:
@@ -138,10 +144,19 @@ func (w *Worker) pack(c *courier, composed *pb.ComposePushResponse) *parcel {
 		phrase = translate(phrase)
 	}
 	n.Body += phrase
-	list, err := await[*pb.ListDialogsResponse](w, w.start(c.errand.tenant, c.user, &pb.ListDialogsRequest{Limit: 1, Totals: true}))
-	n.Badge = list.GetTotals().GetUnread()
-	text, _ := json.Marshal(n) // It has only strings and numbers.
-	return &parcel{ComposePushResponse: composed, tenant: c.tenant.name, errand: c.errand, text: text, counted: err == nil}
+	var counted bool
+	n.Badge, counted = w.badgeOf(c)
+	text, _ := compact(n) // It has only strings and numbers.
+	return &parcel{ComposePushResponse: composed, tenant: c.tenant.name, errand: c.errand, text: text, counted: counted}
+}
+
+// compact returns JSON in which "<" takes one byte and not six, or a text full of them would be too long for the providers.
+func compact(v any) ([]byte, error) {
+	var text bytes.Buffer
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return bytes.TrimSpace(text.Bytes()), err
 }
 
 func (w *Worker) send(c *courier, to provider, p *parcel) answer {

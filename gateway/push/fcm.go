@@ -73,7 +73,7 @@ func (f *fcm) send(ctx context.Context, p *parcel) answer {
 	if p.Tags <= maxCollapseKeys {
 		android["collapse_key"] = p.CollapseKey
 	}
-	body, err := json.Marshal(map[string]any{"message": map[string]any{
+	body, err := compact(map[string]any{"message": map[string]any{
 		"token": p.Address.Token, "data": map[string]string{"kith": string(p.text)}, "android": android,
 	}})
 	if err != nil {

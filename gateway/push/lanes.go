@@ -10,19 +10,22 @@ import (
 )
 
 // Users choose the endpoints of Web Push, so there can be any number of providers that never answer. Only
-// one whose last answer was prompt gets many attempts at a time. All others of a tenant share a few.
+// one whose last answer was prompt gets many attempts at a time. All others of a tenant share a few. The operator's providers and the
+// services of the large browsers share nothing with them.
 const (
 	// maxInFlight bounds the attempts of all tenants.
 	maxInFlight = 384
 	// maxPerLane bounds those at one provider of a tenant. 64: one that answers in 50 ms gets 1,280 a second.
 	maxPerLane = 64
-	// maxToBrowsers bounds those at all services of Web Push of a tenant.
+	// maxToBrowsers bounds those of a tenant at all services of Web Push that are not known.
 	maxToBrowsers = 128
 	// maxProbes bounds those at a provider that is new or does not answer, and maxDoubtful those at all such of a tenant.
 	maxProbes   = 2
 	maxDoubtful = 16
 	// promptWithin is the time in which a provider that is well answers.
 	promptWithin = 3 * time.Second
+	// maxLapses is after how many attempts in a row that were not answered in that time a provider is doubted again.
+	maxLapses = 3
 
 	// maxCouriers bounds the devices that wait here, each with a goroutine; maxWaitingPerLane bounds those of one
 	// provider, and maxDoubters those of a tenant whose providers are doubtful. The timers of the others bring them again.
@@ -42,7 +45,8 @@ type lane struct {
 
 	// Worker.mu guards these.
 	couriers int
-	prompt   bool // its last attempt was answered in time
+	prompt   bool // one of its last attempts was answered in time
+	lapses   int  // attempts since then
 	failing  bool // the log says so
 }
 
@@ -50,6 +54,11 @@ type laneKey struct {
 	tenant   entity.Tenant
 	provider pb.PushAddress_Provider
 	service  string
+}
+
+// isKnown reports whether the operator or a maker of browsers runs the provider, so that no user can make it slow.
+func (k laneKey) isKnown() bool {
+	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com"}, k.service)
 }
 
 // slots has an element for each place that is taken.
@@ -61,10 +70,11 @@ func (w *Worker) enter(c *courier, key laneKey) bool {
 	if l == nil {
 		l = &lane{key: key, slots: make(slots, maxPerLane), probes: make(slots, maxProbes)}
 	}
-	if len(w.couriers) >= maxCouriers || l.couriers >= maxWaitingPerLane || !l.prompt && c.tenant.doubters >= maxDoubters {
+	doubts := !l.prompt && !key.isKnown()
+	if len(w.couriers) >= maxCouriers || l.couriers >= maxWaitingPerLane || doubts && c.tenant.doubters >= maxDoubters {
 		return false
 	}
-	w.lanes[key], c.lane, c.doubts = l, l, !l.prompt
+	w.lanes[key], c.lane, c.doubts = l, l, doubts
 	l.couriers++
 	if c.doubts {
 		c.tenant.doubters++
@@ -78,8 +88,7 @@ func (w *Worker) leave(c *courier) {
 	if c.doubts {
 		c.tenant.doubters--
 	}
-	browsers := l.key.provider == pb.PushAddress_WEB_PUSH
-	if l.couriers--; l.couriers == 0 && browsers && (!l.prompt || len(w.lanes) > maxIdleLanes) {
+	if l.couriers--; l.couriers == 0 && !l.key.isKnown() && (!l.prompt || len(w.lanes) > maxIdleLanes) {
 		delete(w.lanes, l.key)
 	}
 }
@@ -107,8 +116,8 @@ func (w *Worker) room(c *courier) (release func(), ok bool) {
 	switch {
 	case !ok:
 	case !w.isPrompt(c.lane):
-		ok = take(c.lane.probes) && take(c.tenant.doubtful)
-	case c.lane.key.provider == pb.PushAddress_WEB_PUSH:
+		ok = take(c.lane.probes) && (c.lane.key.isKnown() || take(c.tenant.doubtful))
+	case !c.lane.key.isKnown():
 		ok = take(c.tenant.browsers)
 	}
 	if ok = ok && take(w.inFlight); !ok {
@@ -126,10 +135,16 @@ func (w *Worker) isPrompt(l *lane) bool {
 // learn notes how a provider has answered. It logs when one that the operator has configured begins to fail, and when it
 // works again. The others are only counted, because users could fill the log.
 func (w *Worker) learn(c *courier, a answer, took time.Duration) {
+	if a.dead && a.status == 0 {
+		return // It was not asked.
+	}
 	l := c.lane
 	w.mu.Lock()
 	was := l.failing
-	l.prompt = a.status != 0 && took <= promptWithin
+	if l.lapses++; a.status != 0 && took <= promptWithin {
+		l.prompt, l.lapses = true, 0
+	}
+	l.prompt = l.prompt && l.lapses < maxLapses
 	l.failing = a.retry || was && a.outcome != accepted
 	is := l.failing
 	w.mu.Unlock()

@@ -74,6 +74,8 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	switch {
 	case a.status == http.StatusNotFound, a.status == http.StatusGone:
 		return a.asGone()
+	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden: // A wrong clock or contact must not end all tokens.
+		return a.asUnauthorized()
 	case a.outcome == outbound.NotPublic:
 		a.dead = true
 	}

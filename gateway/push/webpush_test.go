@@ -135,8 +135,8 @@ func TestTheLongestNotificationFitsIntoFourKilobytes(t *testing.T) {
 	w.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
 	w.say(id, strings.Repeat("<", 4000))
 	r := s.next().reply(http.StatusCreated, "")
-	quoted, err := json.Marshal(string(r.opened(t))) // As FCM has it.
-	if must(t, err); max(len(r.body), len(quoted)) > 3500 {
+	quoted, err := compact(string(r.opened(t))) // As FCM has it. APNs has it twice.
+	if must(t, err); max(len(r.body), 2*len(quoted)) > 3500 {
 		t.Errorf("it has %d bytes, and %d in a string; want room for the rest of a request", len(r.body), len(quoted))
 	}
 }

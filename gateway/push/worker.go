@@ -64,6 +64,7 @@ type Worker struct {
 	events   int // in all lines
 	couriers map[errand]*courier
 	lanes    map[laneKey]*lane
+	badges   map[person]*badge
 }
 
 // A tenant has what the Worker knows of one.
@@ -84,7 +85,7 @@ func New(deps Deps) (*Worker, error) {
 		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
 		sentType: proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number,
 		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
-		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
+		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{}, badges: map[person]*badge{},
 	}
 	for name, c := range deps.Tenants {
 		providers, err := c.providers(w.net)

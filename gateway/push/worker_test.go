@@ -26,6 +26,7 @@ func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
 		{410, "", gone, false, 0, 0},
 		{400, "", refused, true, 0, 0},
 		{307, "", refused, true, 0, 0},
+		{401, "600", unauthorized, true, 600 * time.Second, 600 * time.Second},
 		{429, "600", throttled, true, 600 * time.Second, 600 * time.Second},
 		{429, "99999999999999999999", throttled, true, time.Hour, time.Hour},
 		{503, time.Now().Add(30 * time.Minute).UTC().Format(http.TimeFormat), broken, true, 20 * time.Minute, 30 * time.Minute},
@@ -84,6 +85,67 @@ func TestServicesThatHangDelayNobodyElse(t *testing.T) {
 	}
 }
 
+func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
+	w := newWorld(t, Config{}, nil).worker
+	tenant := w.byName["acme"]
+	for range maxDoubtful {
+		tenant.doubtful <- struct{}{}
+	}
+	for _, key := range []laneKey{{provider: pb.PushAddress_APNS}, {provider: pb.PushAddress_WEB_PUSH, service: "fcm.googleapis.com"}} {
+		c := &courier{tenant: tenant}
+		w.mu.Lock()
+		tenant.doubters = maxDoubters
+		entered := w.enter(c, key)
+		w.mu.Unlock()
+		if !entered {
+			t.Fatalf("%v may not even wait", key)
+		}
+		if _, ok := w.room(c); !ok {
+			t.Errorf("%v gets no room", key)
+		}
+		w.learn(c, answer{status: http.StatusCreated}, 0)
+		for range maxLapses {
+			w.learn(c, answer{}.asGone(), 0) // As for an endpoint that is no URL.
+		}
+		if !w.isPrompt(c.lane) {
+			t.Errorf("%v is doubted because of requests that were never made", key)
+		}
+	}
+}
+
+func TestSomebodyElsesServerIsNotAskedForEver(t *testing.T) {
+	s := newService(t, false)
+	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	w.register("bob", subscription(s.URL))
+	id := w.direct("bob")
+	for i := range 3 {
+		w.say(id, "hello")
+		s.next().reply(http.StatusMethodNotAllowed, "")
+		w.counted("web_push", refused, float64(i+1))
+	}
+	if w.registered("bob") {
+		t.Error("the token is kept")
+	}
+}
+
+func TestTheBadgeHasTheArchiveAndEachNewMessage(t *testing.T) {
+	w := newWorld(t, Config{}, nil)
+	direct, group := w.direct("bob"), w.group("bob")
+	w.say(direct, "one")
+	w.say(group, "two")
+	w.until("bob has both", w.host.Settled)
+	w.call("bob", &pb.SetArchivedRequest{ConversationId: group, Archived: true})
+	c := &courier{errand: errand{w.tenant, "bob", "phone"}}
+	if unread, counted := w.worker.badgeOf(c); unread != 2 || !counted {
+		t.Errorf("the badge is %d, want 2", unread)
+	}
+	w.say(direct, "three")
+	w.worker.dispatch(w.tenant, "bob", nil)
+	if unread, _ := w.worker.badgeOf(c); unread != 3 {
+		t.Errorf("after the next message the badge is %d, want 3", unread)
+	}
+}
+
 func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
 	old, other := newService(t, false), newService(t, false)
 	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
@@ -92,8 +154,8 @@ func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
 	w.say(id, "first")
 	first := old.next()
 	w.register("bob", subscription(other.URL))
-	w.say(id, "second")
-	w.until("it is owed", func() bool { return len(w.queue("bob").Notices) == 1 })
+	second := w.say(id, "second")
+	w.until("it is owed", func() bool { return w.queue("bob").Notices[0].Through == second })
 	first.reply(http.StatusCreated, "")
 	other.next().want(t, show, "second")
 	w.worker.mu.Lock()

@@ -36,7 +36,7 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	change(tx, all, func(d device) bool {
 		before := d.CloneVT()
 		if d.id == me {
-			d.answered(tx)
+			d.answered()
 		}
 		for _, n := range slices.Clone(d.Notices) {
 			d.catchUp(tx, n, seen)
@@ -69,6 +69,7 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
 	case d.id == tx.Caller().Device && hasRead(tx, n, sight):
 		d.remove(n)
 	case decide(tx, d, n, sight).takeBack:
+		n.NotBefore = 0
 		d.mark(tx, n, false)
 	}
 }
@@ -107,7 +108,7 @@ func connecting(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 	}
 	if d, ok := deviceOf(tx, tx.Caller().Device); ok {
 		change(tx, []device{d}, func(d device) bool {
-			d.answered(tx)
+			d.answered()
 			return true
 		})
 	}
@@ -115,9 +116,9 @@ func connecting(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 }
 
 // answered ends the count of pushes that a device has not answered.
-func (d device) answered(v entity.Viewer) {
-	if d.slowed(v) {
-		d.NotBefore = 0
-	}
+func (d device) answered() {
 	d.Unanswered = 0
+	for _, n := range d.Notices {
+		n.NotBefore = 0
+	}
 }

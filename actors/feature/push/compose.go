@@ -60,7 +60,7 @@ func look(v entity.Viewer, notices []*pb.PushNotice) sights {
 type task struct {
 	show     *pb.PushPeekResponse_Message
 	takeBack bool
-	read     bool // that is why it is taken back
+	phrase   string // for platforms that can only replace what is taken back
 }
 
 // decide compares what a device was sent with what the user can read now.
@@ -70,13 +70,31 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	}
 	switch {
 	case n.Shown == 0 && !n.Tried:
-	case seen == nil || slices.ContainsFunc(mayShow(n), func(seq uint64) bool { return slices.Contains(seen.Gone, seq) }):
-		return task{takeBack: true}
-	case n.Shown != 0 && hasRead(v, n, seen):
+	case isGone(n, seen):
+		return task{takeBack: true, phrase: deletedMessage}
+	case seen != nil && n.Shown != 0 && hasRead(v, n, seen):
 		// Browsers end a subscription whose pushes often show nothing.
-		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH, read: true}
+		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
+	case isOutdated(v, n, seen):
+		return task{takeBack: true, phrase: newMessage}
 	}
 	return task{}
+}
+
+// isGone reports whether a device may show a message that was deleted.
+func isGone(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
+	return slices.ContainsFunc(mayShow(n), func(seq uint64) bool { return slices.Contains(seen.GetGone(), seq) })
+}
+
+// isOutdated reports whether a device must not go on showing a message that still stands: it was edited, or the user has left or
+// hidden its conversation.
+func isOutdated(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
+	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: n.ConversationId})
+	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen)
+}
+
+func wasEdited(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
+	return n.Post == 0 && slices.ContainsFunc(seen.GetEdited(), func(m *pb.PushPeekResponse_Message) bool { return m.Seq == n.Shown && m.Edited != n.Edited })
 }
 
 // mayShow returns the seqs of the messages that a device may show for a notice.
@@ -151,15 +169,13 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	case address == nil || todo.show == nil && !todo.takeBack:
 		return resp, nil
 	case todo.show != nil:
-		out.Type, out.Seq = "show", todo.show.Seq
+		out.Type, out.Seq, n.Edited = "show", todo.show.Seq, todo.show.Edited // n is a copy.
 		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
 		}
-		if !todo.read {
-			resp.Phrase = deletedMessage
-		}
+		resp.Phrase = todo.phrase
 	}
 	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
 	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.Seal("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])

@@ -118,6 +118,9 @@ func withLatest(earlier, later []uint32) []uint32 {
 	return all[max(0, len(all)-maxMentioned):]
 }
 
+// editing notes whom a message has mentioned, because the edit may take that out.
+func editing(tx *entity.Tx, req *pb.EditRequest) error { return recall(tx, max(1, req.Seq), req.Seq) }
+
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error { return recall(tx, gone.Seq, gone.Seq) }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
@@ -157,6 +160,8 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
+		} else if sent.Edited != 0 {
+			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
 		}
 	}
 	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
@@ -174,7 +179,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 			slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool { return m.By == e.By && m.Mentions == mentions }) {
 			return
 		}
-		all = append(all, &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions})
+		all = append(all, &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited})
 		all[len(all)-1].Text, all[len(all)-1].Phrase = preview(sent.Content)
 	}
 	var mentioning []uint64

@@ -30,6 +30,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(unregister),
 	entity.Command(hold),
 	entity.Command(lose),
+	entity.After(signedIn),
+	entity.After(added),
 	entity.After(signedOut),
 	entity.After(forgotten),
 	entity.After(withdrawn),
@@ -37,6 +39,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Query(receivers),
 	entity.Query(reachable),
 	entity.Query(peek),
+	entity.Before(editing),
 	entity.After(revoked),
 	entity.After(expired),
 
@@ -48,12 +51,13 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(activityChanged),
 	entity.After(left),
 	entity.Before(turning),
+	entity.Before(hiding),
 	entity.Before(connecting),
 	entity.Before(presenceChanging),
 
 	entity.FollowedBy(entity.Follower{
 		Name: "push", From: &pb.PushRegistered{}, Together: true,
-		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}},
+		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}},
 	}),
 }}
 

@@ -12,7 +12,7 @@ import (
 var queues = entity.TableBy[pb.PushQueueKey]()
 
 var maxUnanswered = entity.NewCount("max_unanswered_pushes", 1000, entity.Setting[int]{Unit: "pushes", Least: 1, Most: 1_000_000,
-	About: "is the number of pushes after which a device that has not connected gets only one an hour. 1,000: a busy week."})
+	About: "is the number of pushes after which a device that has not connected gets only one an hour for each conversation. 1,000: a busy week."})
 
 const (
 	// maxNotices bounds the notifications that are known for one device. The oldest one makes room, and is then
@@ -29,6 +29,8 @@ const (
 	retryAfter = 5 * time.Second
 	// longestPause also bounds what a provider can ask for, and is the pause of a device that does not connect.
 	longestPause = time.Hour
+	// maxRefusals is after how many refusals in a row an endpoint of Web Push is given up. Users choose it, so it may be anybody's server.
+	maxRefusals = 3
 )
 
 // A device is one that can be notified, with a copy of its queue.
@@ -63,16 +65,15 @@ func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 	for i, d := range all {
 		notices[i] = d.with(req.ConversationId, 0, req.News.GetAfter(), req.News.GetThrough())
 	}
-	seen := look(tx, notices)
+	var seen sights
+	if req.News.GetDeleted() || slices.ContainsFunc(notices, func(n *pb.PushNotice) bool { return !waits(tx, n) }) {
+		seen = look(tx, notices)
+	}
 	for i, d := range all {
 		n := notices[i]
-		switch todo := decide(tx, d, n, seen[req.ConversationId]); {
-		case todo.show != nil:
-			n.Chosen = todo.show.Seq
-			d.mark(tx, n, attends(tx))
-		case todo.takeBack || n.OwedAt != 0 && req.News.GetDeleted(): // An attempt may be on its way.
-			d.mark(tx, n, false)
-		default:
+		if seen == nil { // It is looked at when it is sent. Until then each round would read ever more messages.
+			d.mark(tx, n, n.Held)
+		} else if !d.consider(tx, n, seen[req.ConversationId], req.News.GetDeleted()) {
 			continue
 		}
 		if d.put(tx); d.next(tx) != nil {
@@ -82,6 +83,30 @@ func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 		}
 	}
 	return resp, nil
+}
+
+// waits reports whether a notice is owed already, and held back because its device is slowed.
+func waits(v entity.Viewer, n *pb.PushNotice) bool { return n.OwedAt != 0 && until(v, n.NotBefore) > 0 }
+
+// consider marks a notice if something has to be sent for it, and reports whether it has.
+func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse, deleted bool) bool {
+	if wasEdited(n, seen) { // Then it is shown again, if the user still wants that.
+		n.After = min(n.After, n.Shown-1)
+	}
+	stale := n.Shown != 0 && (isGone(n, seen) || isOutdated(tx, n, seen))
+	if stale {
+		n.NotBefore = 0
+	}
+	switch todo := decide(tx, d, n, seen); {
+	case todo.show != nil:
+		n.Chosen = todo.show.Seq
+		d.mark(tx, n, attends(tx) && !stale)
+	case todo.takeBack || n.OwedAt != 0 && deleted: // An attempt may be on its way.
+		d.mark(tx, n, false)
+	default:
+		return false
+	}
+	return true
 }
 
 // with returns a copy of the notice for a tag that also covers a range of messages.
@@ -132,19 +157,36 @@ func (d device) remove(n *pb.PushNotice) {
 
 // next returns the notice for which something can be sent now, or nil.
 func (d device) next(v entity.Viewer) *pb.PushNotice {
-	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.OwedAt != 0 && !n.Held })
+	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.OwedAt != 0 && !n.Held && !waits(v, n) })
 	if i < 0 || d.pause(v) > 0 {
 		return nil
 	}
 	return d.Notices[i]
 }
 
-// pause returns how long nothing may be sent. A longer one than can be was set by a clock that was ahead.
-func (d device) pause(v entity.Viewer) time.Duration {
-	if left := time.UnixMilli(d.NotBefore).Sub(v.Now()); left > 0 && left <= longestPause {
+// pause returns how long nothing may be sent.
+func (d device) pause(v entity.Viewer) time.Duration { return until(v, d.NotBefore) }
+
+// until returns what is left of a pause. A longer one than can be was set by a clock that was ahead.
+func until(v entity.Viewer, notBefore int64) time.Duration {
+	if left := time.UnixMilli(notBefore).Sub(v.Now()); left > 0 && left <= longestPause {
 		return left
 	}
 	return 0
+}
+
+// nextChance returns when the first of the notices that are held or wait can be sent.
+func (d device) nextChance(v entity.Viewer) time.Time {
+	wait := longestPause
+	for _, n := range d.Notices {
+		switch {
+		case waits(v, n):
+			wait = min(wait, until(v, n.NotBefore))
+		case n.Held:
+			wait = min(wait, attendsUntil(v).Sub(v.Now()))
+		}
+	}
+	return v.Now().Add(wait)
 }
 
 func (d device) slowed(v entity.Viewer) bool { return int(d.Unanswered) >= maxUnanswered.Of(v) }
@@ -164,7 +206,7 @@ func (d device) put(tx *entity.Tx) {
 	key, req := pb.PushQueueKey{Device: d.id}, &pb.RemindPushRequest{DeviceId: d.id}
 	old, _ := queues.Get(tx, key)
 	switch {
-	case len(d.Notices) == 0 && d.Unanswered == 0 && d.pause(tx) == 0:
+	case len(d.Notices) == 0 && d.Unanswered == 0 && d.Refusals == 0 && d.pause(tx) == 0:
 		dropQueue(tx, d.id)
 		return
 	case !owes(d.PushQueue) && owes(old):
@@ -175,7 +217,7 @@ func (d device) put(tx *entity.Tx) {
 	case d.next(tx) != nil:
 		tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(d.doubled(remindAfter)), req)
 	default:
-		tx.TellAtUnsigned(key.AppendTo(nil), attendsUntil(tx), req)
+		tx.TellAtUnsigned(key.AppendTo(nil), d.nextChance(tx), req)
 	}
 	d.EndsAt = tx.Now().Add(queueLasts).Truncate(day).UnixMilli()
 	queues.Put(tx, key, d.CloneVT())
@@ -227,9 +269,11 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 		return &pb.SettlePushResponse{}, nil
 	case req.TokenTurn != d.token.Turn: // The device has registered again meanwhile, and may have another queue.
 		return &pb.SettlePushResponse{More: d.next(tx) != nil}, nil
-	case req.Outcome == pb.SettlePushRequest_DEAD:
-		endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == d.id })
-		return &pb.SettlePushResponse{}, nil
+	case req.Outcome == pb.SettlePushRequest_DEAD,
+		req.Outcome == pb.SettlePushRequest_REFUSED && d.Refusals+1 >= maxRefusals && d.token.Provider == pb.PushAddress_WEB_PUSH:
+		return &pb.SettlePushResponse{}, endTokenOf(tx, d.id)
+	case req.Outcome == pb.SettlePushRequest_REFUSED:
+		d.refused(req.Notice)
 	case req.Outcome == pb.SettlePushRequest_FAILED:
 		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, longestPause)
 		d.NotBefore = tx.Now().Add(max(asked, d.doubled(retryAfter))).UnixMilli()
@@ -243,12 +287,20 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 	return &pb.SettlePushResponse{More: d.next(tx) != nil}, nil
 }
 
+// refused gives up a notification. If it was to replace another one, the notice stays owed: that one may have to be taken back.
+func (d device) refused(was *pb.PushNotice) {
+	d.Refusals++
+	if n := d.find(was); n != nil {
+		if n.After = max(n.After, was.Through); n.Turn == was.Turn && (n.Shown == 0 || was.After >= was.Through) {
+			d.finish(n)
+		}
+	}
+}
+
 // sent records an attempt that needs no other. If the notice has changed meanwhile, it stays owed.
 func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	if req.Outcome != pb.SettlePushRequest_OUTCOME_UNSPECIFIED {
-		if d.Reminders, d.Unanswered = 0, d.Unanswered+1; d.slowed(tx) {
-			d.NotBefore = tx.Now().Add(longestPause).UnixMilli()
-		}
+		d.Reminders, d.Refusals, d.Unanswered = 0, 0, d.Unanswered+1
 	}
 	n := d.find(req.Notice)
 	if n == nil {
@@ -260,7 +312,11 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	case req.Outcome == pb.SettlePushRequest_SHOWN && n.Post != 0:
 		n.Shown, n.Tried = req.Notice.Through, false
 	case req.Outcome == pb.SettlePushRequest_SHOWN:
-		n.Shown, n.Tried = req.Seq, false
+		n.Shown, n.Edited, n.Tried = req.Seq, req.Notice.Edited, false
+	}
+	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
+	if d.slowed(tx) && n.Shown != 0 && n.Turn == req.Notice.Turn {
+		n.NotBefore = tx.Now().Add(longestPause).UnixMilli()
 	}
 	if n.Turn == req.Notice.Turn {
 		d.finish(n)
@@ -286,7 +342,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 				d.finish(n)
 			case n.Held:
 				n.Held = attends(tx)
-			case !d.slowed(tx):
+			case n.NotBefore == 0:
 				n.Tried = true
 			}
 		}
@@ -319,11 +375,19 @@ func turning(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
 	return shut(tx, req.ConversationId)
 }
 
-// shut takes back what devices show of a conversation that the user has left or closed, because they would not hear if it is revoked.
+func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
+	if !req.Hidden {
+		return nil
+	}
+	return shut(tx, req.ConversationId)
+}
+
+// shut takes back what devices show of a conversation that the user has hidden, or has left or closed and so would not hear if it is revoked.
 func shut(tx *entity.Tx, id uint64) error {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
 			if n.ConversationId == id {
+				n.NotBefore = 0
 				d.mark(tx, n, false)
 				changed = true
 			}

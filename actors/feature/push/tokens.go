@@ -52,7 +52,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	case same && max(row.RegisteredAt-old.RegisteredAt, old.RegisteredAt-row.RegisteredAt) < renewEvery.Milliseconds():
 		return &pb.RegisterPushResponse{}, nil
 	case old != nil && oldKey != key:
-		release(tx, oldKey, old)
+		release(tx, oldKey, old) // The queue stays: the device still shows what it was sent.
 	}
 	row.Turn = tx.Emit(&pb.PushRegistered{DeviceId: device})
 	tokens.Put(tx, key, row)
@@ -83,7 +83,7 @@ func accept(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
 // acceptSubscription checks the form of an endpoint. Where it leads is checked when it is dialled.
 func acceptSubscription(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
 	scheme := strings.HasPrefix(a.Token, "https://") || v.Policy().Push.PlainHTTP && strings.HasPrefix(a.Token, "http://")
-	if host := service(a); !scheme || host == "" || len(host) > maxHostBytes || strings.ContainsAny(host, `@?#%\`) {
+	if host := service(a); !scheme || host == "" || len(host) > maxHostBytes || strings.ContainsAny(host, `@?%\`) || strings.Contains(a.Token, "#") {
 		return nil, entity.Errorf(entity.Invalid, "the endpoint of a subscription begins with https:// and a host")
 	}
 	point, pointErr := base64.RawURLEncoding.DecodeString(strings.TrimRight(a.P256Dh, "="))
@@ -175,8 +175,7 @@ func unregister(tx *entity.Tx, _ *pb.UnregisterPushRequest) (*pb.UnregisterPushR
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == tx.Caller().Device })
-	return &pb.UnregisterPushResponse{}, nil
+	return &pb.UnregisterPushResponse{}, endTokenOf(tx, tx.Caller().Device)
 }
 
 // hold runs on the entity of a token. A token is one installation of an app, so whoever had it before must not be
@@ -203,6 +202,17 @@ func lose(tx *entity.Tx, req *pb.LosePushTokenRequest) (*pb.LosePushTokenRespons
 	return &pb.LosePushTokenResponse{}, nil
 }
 
+// signedIn ends the token that the device had: whoever has registered it may have stolen the last session. The app registers its own.
+func signedIn(tx *entity.Tx, e *pb.SignedIn) error { return endTokenOf(tx, e.DeviceId) }
+
+// added ends that of a device which had left the list without an event.
+func added(tx *entity.Tx, e *pb.DeviceAdded) error { return endTokenOf(tx, e.DeviceId) }
+
+func endTokenOf(tx *entity.Tx, device string) error {
+	endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == device })
+	return nil
+}
+
 func signedOut(tx *entity.Tx, _ *pb.DeviceSignedOut) error { return endUnlisted(tx) }
 
 func forgotten(tx *entity.Tx, _ *pb.DeviceForgotten) error { return endUnlisted(tx) }
@@ -227,6 +237,7 @@ func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 	for key, row := range tokens.Scan(tx, nil) {
 		if ends(key, row) {
 			release(tx, key, row)
+			dropQueue(tx, key.Device)
 			any = true
 		}
 	}
@@ -237,7 +248,6 @@ func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 
 func release(tx *entity.Tx, key pb.PushTokenKey, row *pb.PushToken) {
 	tokens.Delete(tx, key)
-	dropQueue(tx, key.Device)
 	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn, Ended: true})
 }
 

@@ -642,7 +642,7 @@ export interface Methods {
   'Push.Get': [GetPushRequest, GetPushResponse];
   /**
    * Register stores the token of the calling device, in place of the one that it had. It needs the consent `push`.
-   * The token ends when the device is signed out or forgotten, when another device or account registers it, when the
+   * The token ends when the device signs in again, is signed out or forgotten, when another device or account registers it, when the
    * consent is withdrawn, when its provider no longer knows it, and 270 days after it was last registered.
    */
   'Push.Register': [RegisterPushRequest, RegisterPushResponse];
