@@ -355,7 +355,8 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.press('I no longer have this number');
   await laptop.looksAt('the change takes several days');
   await byCode(laptop, 'New number', numbers[2]);
-  await laptop.press('It was me');
+  // The laptop is warned of its own change, too. If the warning comes before the reply, it is closed with the sheet of the change.
+  await laptop.page.addLocatorHandler(laptop.page.getByRole('button', { name: 'It was me' }), (button) => button.click(), { times: 1 });
   await laptop.looksAt('89 · from');
   await ann.looksAt('instead of your old number');
   await ann.press('Stop the change');
