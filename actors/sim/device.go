@@ -257,7 +257,9 @@ func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog
 			return fmt.Sprintf("event %d is missing", seq)
 		}
 	}
-	if item.Through < has.through {
+	// Who deletes the chat with a blocked person loses its log at once, and the dialog a moment later.
+	deleted := item.Dialog.GetSide() == pb.Side_CLOSED && !t.within(user, has.through)
+	if item.Through < has.through && !deleted {
 		return fmt.Sprintf("the log ends at %d, but the device already had it up to %d", item.Through, has.through)
 	}
 	has.through = item.Through
