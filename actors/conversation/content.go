@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -248,4 +249,15 @@ func Period(d time.Duration) string {
 		}
 	}
 	return d.String()
+}
+
+// ValidateProse checks a text that is no message, such as a description. noun begins the sentence of a refusal.
+func ValidateProse(noun, text string, mostChars int) error {
+	switch {
+	case utf8.RuneCountInString(text) > mostChars:
+		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", noun, mostChars)
+	case hasControl(text, '\n'):
+		return entity.Errorf(entity.Invalid, "%s must not contain control characters except newlines", noun)
+	}
+	return nil
 }

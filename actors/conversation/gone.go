@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -112,4 +114,23 @@ func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()
 	return tx.Emit(message)
+}
+
+// Reword replaces the content of a message, and returns the seq of the event that says so. If nothing changes, there is none.
+func Reword(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
+	sent := message.Body.(*pb.MessageSent)
+	if proto.Equal(sent.Content, content) {
+		return 0
+	}
+	AuditMessage(tx, message, sent, content)
+	sent = &pb.MessageSent{
+		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
+		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
+	}
+	tx.Rewrite(message.Seq, sent)
+	edited := &pb.MessageEdited{Seq: message.Seq}
+	if AllMayRead(tx, message.Seq) {
+		edited.Message = sent
+	}
+	return tx.Emit(edited)
 }

@@ -18,11 +18,12 @@ const Like = "❤"
 // MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
 const MaxChosen = 100
 
-// The tables of posts. The features posts and reactions write them.
+// The tables of posts. The features posts, reactions and gatherings write them.
 var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
 	Reactions      = entity.TableBy[pb.ReactionKey]()
 	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
+	Gatherings     = entity.TableBy[pb.GatheringKey]()
 )
 
 // HasPosts reports whether the messages of a conversation are posts.

@@ -18,14 +18,14 @@ type Rights uint64
 const (
 	// everyday has the rights that every member has, unless they are taken away.
 	everyday Rights = 1<<pb.Right_SEND_PICTURES | 1<<pb.Right_SEND_FILMS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
-		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT
+		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT | 1<<pb.Right_ORGANISE | 1<<pb.Right_ADD_TO_ALBUMS
 	// Moderating has the rights over other members and over the conversation. Admins have them by their rank.
 	Moderating Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
 		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
 )
 
 // lastRight is the highest number of a right.
-const lastRight = pb.Right_MANAGE_ROLES
+const lastRight = pb.Right_ADD_TO_ALBUMS
 
 // act completes the sentence "you cannot …".
 func act(right pb.Right_Kind) string {
@@ -49,6 +49,8 @@ func act(right pb.Right_Kind) string {
 		pb.Right_SEE_LOG:         "see the admin log",
 		pb.Right_CHANGE_SETTINGS: "change the settings",
 		pb.Right_MANAGE_ROLES:    "manage roles",
+		pb.Right_ORGANISE:        "announce gatherings here",
+		pb.Right_ADD_TO_ALBUMS:   "add to albums here",
 	}[right]
 }
 

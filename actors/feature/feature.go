@@ -17,6 +17,7 @@ import (
 	"kith/actors/feature/encounters"
 	"kith/actors/feature/files"
 	"kith/actors/feature/friends"
+	"kith/actors/feature/gatherings"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
 	"kith/actors/feature/live"
@@ -71,6 +72,7 @@ var All = []entity.Feature{
 	receipts.Feature,
 	posts.Feature,
 	comments.Feature,
+	gatherings.Feature,
 	browsing.Feature,
 	search.Feature,
 	presence.Feature,

@@ -80,6 +80,13 @@ const (
 	PostNotice_COMMENTED       PostNotice_Why = 1 // On the user's post.
 	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
 	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
+	// The post is a gathering for which the user has answered.
+	PostNotice_SEATED      PostNotice_Why = 4 // They have moved up from the waiting list.
+	PostNotice_TURNED_AWAY PostNotice_Why = 5 // By the organiser.
+	PostNotice_RESCHEDULED PostNotice_Why = 6 // Its time or its place has changed.
+	PostNotice_CALLED_OFF  PostNotice_Why = 7 // The post may be gone, too.
+	PostNotice_TOMORROW    PostNotice_Why = 8
+	PostNotice_IN_AN_HOUR  PostNotice_Why = 9
 )
 
 // Enum value maps for PostNotice_Why.
@@ -89,12 +96,24 @@ var (
 		1: "COMMENTED",
 		2: "REPLIED",
 		3: "MENTIONED",
+		4: "SEATED",
+		5: "TURNED_AWAY",
+		6: "RESCHEDULED",
+		7: "CALLED_OFF",
+		8: "TOMORROW",
+		9: "IN_AN_HOUR",
 	}
 	PostNotice_Why_value = map[string]int32{
 		"WHY_UNSPECIFIED": 0,
 		"COMMENTED":       1,
 		"REPLIED":         2,
 		"MENTIONED":       3,
+		"SEATED":          4,
+		"TURNED_AWAY":     5,
+		"RESCHEDULED":     6,
+		"CALLED_OFF":      7,
+		"TOMORROW":        8,
+		"IN_AN_HOUR":      9,
 	}
 )
 
@@ -1461,6 +1480,7 @@ type NotifyOfPostRequest struct {
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
+	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1521,6 +1541,13 @@ func (x *NotifyOfPostRequest) GetWhy() PostNotice_Why {
 		return x.Why
 	}
 	return PostNotice_WHY_UNSPECIFIED
+}
+
+func (x *NotifyOfPostRequest) GetDate() uint32 {
+	if x != nil {
+		return x.Date
+	}
+	return 0
 }
 
 type NotifyOfPostResponse struct {
@@ -1949,6 +1976,7 @@ type PostNotice struct {
 	Why            PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Unread         bool                   `protobuf:"varint,5,opt,name=unread,proto3" json:"unread,omitempty"`
+	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"` // Of the gathering; 0: it is about none.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2016,6 +2044,13 @@ func (x *PostNotice) GetUnread() bool {
 		return x.Unread
 	}
 	return false
+}
+
+func (x *PostNotice) GetDate() uint32 {
+	if x != nil {
+		return x.Date
+	}
+	return 0
 }
 
 var File_actors_feature_comments_comments_proto protoreflect.FileDescriptor
@@ -2102,12 +2137,13 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
 	"\x16UnlistCommentsResponse\"\x19\n" +
 	"\x17AnnounceCommentsRequest\"\x1a\n" +
-	"\x18AnnounceCommentsResponse\"\x94\x01\n" +
+	"\x18AnnounceCommentsResponse\"\xa8\x01\n" +
 	"\x13NotifyOfPostRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
-	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\"\x16\n" +
+	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
+	"\x04date\x18\x05 \x01(\rR\x04date\"\x16\n" +
 	"\x14NotifyOfPostResponse\"\x1b\n" +
 	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"B\n" +
 	"\tCommented\x12\x14\n" +
@@ -2131,19 +2167,29 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
-	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"\xe0\x02\n" +
+	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"\xd1\x03\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12)\n" +
 	"\x03why\x18\x03 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06unread\x18\x05 \x01(\bR\x06unread\"E\n" +
+	"\x06unread\x18\x05 \x01(\bR\x06unread\x12\x12\n" +
+	"\x04date\x18\x06 \x01(\rR\x04date\"\xa1\x01\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
 	"\aREPLIED\x10\x02\x12\r\n" +
-	"\tMENTIONED\x10\x03:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
+	"\tMENTIONED\x10\x03\x12\n" +
+	"\n" +
+	"\x06SEATED\x10\x04\x12\x0f\n" +
+	"\vTURNED_AWAY\x10\x05\x12\x0f\n" +
+	"\vRESCHEDULED\x10\x06\x12\x0e\n" +
+	"\n" +
+	"CALLED_OFF\x10\a\x12\f\n" +
+	"\bTOMORROW\x10\b\x12\x0e\n" +
+	"\n" +
+	"IN_AN_HOUR\x10\t:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12L\n" +

@@ -522,6 +522,7 @@ func (m *NotifyOfPostRequest) CloneVT() *NotifyOfPostRequest {
 	r.ConversationId = m.ConversationId
 	r.Seq = m.Seq
 	r.Why = m.Why
+	r.Date = m.Date
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -686,6 +687,7 @@ func (m *PostNotice) CloneVT() *PostNotice {
 	r.Why = m.Why
 	r.At = m.At
 	r.Unread = m.Unread
+	r.Date = m.Date
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1891,6 +1893,11 @@ func (m *NotifyOfPostRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Date != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Date))
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Why != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Why))
 		i--
@@ -2299,6 +2306,11 @@ func (m *PostNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Date != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Date))
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.Unread {
 		i--
@@ -2770,6 +2782,9 @@ func (m *NotifyOfPostRequest) SizeVT() (n int) {
 	if m.Why != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Why))
 	}
+	if m.Date != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Date))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2919,6 +2934,9 @@ func (m *PostNotice) SizeVT() (n int) {
 	}
 	if m.Unread {
 		n += 2
+	}
+	if m.Date != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Date))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5398,6 +5416,25 @@ func (m *NotifyOfPostRequest) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Date", wireType)
+			}
+			m.Date = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Date |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -6241,6 +6278,25 @@ func (m *PostNotice) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Unread = bool(v != 0)
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Date", wireType)
+			}
+			m.Date = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Date |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

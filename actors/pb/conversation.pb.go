@@ -205,6 +205,9 @@ const (
 	Right_SEE_LOG         Right_Kind = 17
 	Right_CHANGE_SETTINGS Right_Kind = 18
 	Right_MANAGE_ROLES    Right_Kind = 19
+	// Every member has the following rights, unless they are withheld.
+	Right_ORGANISE      Right_Kind = 20 // Announce gatherings. It is of no use without SEND.
+	Right_ADD_TO_ALBUMS Right_Kind = 21 // It is of no use without SEND_PICTURES or SEND_FILMS.
 )
 
 // Enum value maps for Right_Kind.
@@ -230,6 +233,8 @@ var (
 		17: "SEE_LOG",
 		18: "CHANGE_SETTINGS",
 		19: "MANAGE_ROLES",
+		20: "ORGANISE",
+		21: "ADD_TO_ALBUMS",
 	}
 	Right_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -252,6 +257,8 @@ var (
 		"SEE_LOG":          17,
 		"CHANGE_SETTINGS":  18,
 		"MANAGE_ROLES":     19,
+		"ORGANISE":         20,
+		"ADD_TO_ALBUMS":    21,
 	}
 )
 
@@ -1467,7 +1474,7 @@ type Permissions struct {
 	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Name and announcement. Default ADMIN.
 	// Pin messages. Default ADMIN; in a direct conversation, both people may pin.
 	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
-	// Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them.
+	// Rights from SEND_PICTURES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
 	// In a change, an empty list leaves them as they are.
 	Withheld      []Right_Kind `protobuf:"varint,5,rep,packed,name=withheld,proto3,enum=kith.v1.Right_Kind" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1792,8 +1799,8 @@ var File_actors_conversation_conversation_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xbe\x02\n" +
-	"\x05Right\"\xb4\x02\n" +
+	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xdf\x02\n" +
+	"\x05Right\"\xd5\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SEND\x10\x01\x12\x11\n" +
@@ -1821,7 +1828,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x03BAN\x10\x10\x12\v\n" +
 	"\aSEE_LOG\x10\x11\x12\x13\n" +
 	"\x0fCHANGE_SETTINGS\x10\x12\x12\x10\n" +
-	"\fMANAGE_ROLES\x10\x13\"\xa0\x01\n" +
+	"\fMANAGE_ROLES\x10\x13\x12\f\n" +
+	"\bORGANISE\x10\x14\x12\x11\n" +
+	"\rADD_TO_ALBUMS\x10\x15\"\xa0\x01\n" +
 	"\n" +
 	"CustomRole\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +

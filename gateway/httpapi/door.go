@@ -88,6 +88,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	d.metrics = m
 	d.addRoutes()
+	d.addCalendars(deps.Page != nil)
 	if deps.Exporter != nil {
 		d.addExport(deps.Exporter)
 	}

@@ -109,8 +109,7 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 }
 
 func newPageFile(name string, body []byte) *pageFile {
-	sum := sha256.Sum256(body)
-	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", tag: fmt.Sprintf(`W/"%x"`, sum[:8]), plain: body}
+	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", tag: tagOf(body), plain: body}
 	f.codings = []coding{
 		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
 		{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
@@ -125,9 +124,7 @@ func (f *pageFile) serve(x *exchange) *problem {
 		h.Add(field[0], field[1])
 	}
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
-	h.Set(fasthttp.HeaderETag, f.tag)
-	if strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), f.tag) {
-		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
+	if x.has(f.tag) {
 		return nil
 	}
 	x.ctx.SetContentType(f.kind)
@@ -141,6 +138,22 @@ func (f *pageFile) serve(x *exchange) *problem {
 		}
 	}
 	return nil
+}
+
+// tagOf returns the ETag of a body.
+func tagOf(body []byte) string {
+	sum := sha256.Sum256(body)
+	return fmt.Sprintf(`W/"%x"`, sum[:8])
+}
+
+// has sets the ETag of the response, and the status 304 if the client has this body already. It reports whether they have.
+func (x *exchange) has(tag string) bool {
+	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
+	known := strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), tag)
+	if known {
+		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
+	}
+	return known
 }
 
 // accepts reports whether Accept-Encoding names a coding.

@@ -80,17 +80,22 @@ func tell(tx *entity.Tx, notice *pb.NotifyOfPostRequest) {
 
 // notify runs on the person whom a post or a comment concerns.
 func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
-	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || user.HasBlocked(tx, tx.Caller()) {
+	// What happens to a gathering is no word from the caller, who may only have given back a seat.
+	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || req.Date == 0 && user.HasBlocked(tx, tx.Caller()) {
 		return &pb.NotifyOfPostResponse{}, nil
 	}
 	key := pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}
-	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Why: req.Why, At: tx.Now().UnixMilli(), Unread: true}
+	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why, At: tx.Now().UnixMilli(), Unread: true}
 	old, _ := user.PostNotices.Get(tx, key)
-	if old.GetUnread() {
-		row.Why = max(row.Why, old.Why) // A mention says more than a comment.
+	switch {
+	case !old.GetUnread() || row.Date != 0:
+	case old.Date != 0: // That a gathering was called off says more than any comment,
+		return &pb.NotifyOfPostResponse{}, nil
+	default:
+		row.Why = max(row.Why, old.Why) // and a mention more than another.
 	}
 	user.PostNotices.Put(tx, key, row)
-	if !old.GetUnread() {
+	if !old.GetUnread() || row.Date != 0 {
 		for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
 			user.PostNotices.Delete(tx, oldest)
 		}

@@ -9,8 +9,6 @@ package messages
 import (
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -97,20 +95,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if proto.Equal(sent.Content, content) {
-		return &pb.EditResponse{}, nil // Nothing changes, so there is no event.
-	}
-	conversation.AuditMessage(tx, message, sent, content)
-	sent = &pb.MessageSent{
-		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
-		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
-	}
-	tx.Rewrite(req.Seq, sent)
-	edited := &pb.MessageEdited{Seq: req.Seq}
-	if conversation.AllMayRead(tx, req.Seq) {
-		edited.Message = sent
-	}
-	return &pb.EditResponse{Seq: tx.Emit(edited)}, nil
+	return &pb.EditResponse{Seq: conversation.Reword(tx, message, content)}, nil
 }
 
 func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {

@@ -115,7 +115,7 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 	}
 	if n.Post != 0 {
 		row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
-		if phrase := activityPhrase(v, row); phrase != "" && !slices.Contains(seen.Gone, n.Post) {
+		if phrase := activityPhrase(v, row); phrase != "" && (!slices.Contains(seen.Gone, n.Post) || row.Why == pb.PostNotice_CALLED_OFF) {
 			return &pb.PushPeekResponse_Message{Phrase: phrase}
 		}
 		return nil
@@ -133,6 +133,9 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
 	switch mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD); {
 	case !row.GetUnread():
+	case row.Date != 0 && mentions:
+		return gatheringPhrase(row.Why)
+	case row.Date != 0:
 	case mentions && row.Why == pb.PostNotice_MENTIONED:
 		return "You were mentioned"
 	case others && row.Why == pb.PostNotice_REPLIED:
@@ -141,6 +144,22 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
 		return "New comment on your post"
 	}
 	return ""
+}
+
+func gatheringPhrase(why pb.PostNotice_Why) string {
+	switch why {
+	case pb.PostNotice_SEATED:
+		return "You have a seat now"
+	case pb.PostNotice_TURNED_AWAY:
+		return "You were taken off an event"
+	case pb.PostNotice_RESCHEDULED:
+		return "An event has a new time or place"
+	case pb.PostNotice_CALLED_OFF:
+		return "An event was called off"
+	case pb.PostNotice_TOMORROW:
+		return "An event is tomorrow"
+	}
+	return "An event begins in an hour"
 }
 
 // hasRead reports whether the user has read a notice's message, or has looked at its post.

@@ -28,7 +28,6 @@ var (
 )
 
 var (
-	ownTribes    = entity.TableBy[pb.OwnTribeKey]()
 	recordRows   = entity.TableBy[pb.TribeRecordKey]()
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
@@ -267,7 +266,7 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 	const mostCards = 100 // With names and blurs they stay below entity.MaxPageBytes.
 	resp := &pb.ListTribesResponse{}
 	var each []*pb.GetTribeRequest
-	for key := range ownTribes.ScanAfter(v, nil, pb.OwnTribeKey{Conversation: after}) {
+	for key := range user.Tribes.ScanAfter(v, nil, pb.OwnTribeKey{Conversation: after}) {
 		if len(each) == min(limit, mostCards) {
 			resp.Cursor = entity.Cursor(each[len(each)-1].ConversationId)
 			break
@@ -290,7 +289,7 @@ func room(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, 
 
 func roomOf(v entity.Viewer) *pb.RoomForTribeResponse {
 	joined, owned := 0, 0
-	for _, row := range ownTribes.Scan(v, nil) {
+	for _, row := range user.Tribes.Scan(v, nil) {
 		if joined++; row.Owner {
 			owned++
 		}
@@ -303,18 +302,18 @@ func belongs(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeRe
 	key := pb.OwnTribeKey{Conversation: req.ConversationId}
 	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
 	switch has := roomOf(tx); {
-	case !known || d.Left || !req.Fresh && !ownTribes.Has(tx, key):
+	case !known || d.Left || !req.Fresh && !user.Tribes.Has(tx, key):
 	case req.Fresh && (!has.ToJoin || req.Owner && !has.ToOwn):
 		tell(tx, req.ConversationId, &pb.TakeOutRequest{User: tx.Self().ID})
 	default:
-		ownTribes.Put(tx, key, &pb.OwnTribe{Owner: req.Owner})
+		user.Tribes.Put(tx, key, &pb.OwnTribe{Owner: req.Owner})
 	}
 	return &pb.BelongsToTribeResponse{}, nil
 }
 
 func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
-	if key := (pb.OwnTribeKey{Conversation: e.ConversationId}); ownTribes.Has(tx, key) {
-		ownTribes.Delete(tx, key)
+	if key := (pb.OwnTribeKey{Conversation: e.ConversationId}); user.Tribes.Has(tx, key) {
+		user.Tribes.Delete(tx, key)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	case req.Reason == 0 || pb.CaseReport_Reason_name[int32(req.Reason)] == "":
 		return nil, entity.Errorf(entity.Invalid, "a report needs a reason")
 	}
-	if err := validateText("the text of a report", req.Text, maxReportChars); err != nil {
+	if err := conversation.ValidateProse("the text of a report", req.Text, maxReportChars); err != nil {
 		return nil, err
 	}
 	object := objectOf(tx, about)

@@ -283,19 +283,9 @@ func validate(t *pb.Tribe) error {
 		return entity.Errorf(entity.Invalid, "home must be an H3 cell of resolution %d, in lower case", homeResolution)
 	}
 	return cmp.Or(
-		validateText("the description", t.Description, maxDescriptionChars),
-		validateText("the text of the rules", t.Rules, maxRulesChars),
-		validateText("the question", t.Question, maxQuestionChars))
-}
-
-func validateText(noun, text string, mostChars int) error {
-	switch {
-	case utf8.RuneCountInString(text) > mostChars:
-		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", noun, mostChars)
-	case strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
-		return entity.Errorf(entity.Invalid, "%s must not contain control characters except newlines", noun)
-	}
-	return nil
+		conversation.ValidateProse("the description", t.Description, maxDescriptionChars),
+		conversation.ValidateProse("the text of the rules", t.Rules, maxRulesChars),
+		conversation.ValidateProse("the question", t.Question, maxQuestionChars))
 }
 
 // mayOpen returns an error if strangers would come to see somebody with a role who has not chosen the tribe.

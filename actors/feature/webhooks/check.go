@@ -54,7 +54,19 @@ func checkAhead(tx *entity.Tx, content *pb.Content) error {
 // checkExplanation checks the explanation of a quiz, which its message must not give away. It is a text
 // of its own, and not a new field, so that an endpoint which knows nothing of polls reads it.
 func checkExplanation(tx *entity.Tx, req *pb.CreatePollRequest) error {
-	text := req.Quiz.GetExplanation()
+	return checkAside(tx, req.Quiz.GetExplanation())
+}
+
+// checkAddress and checkNewAddress do the same for the address of a gathering.
+func checkAddress(tx *entity.Tx, req *pb.CreateGatheringRequest) error {
+	return checkAside(tx, req.Address)
+}
+
+func checkNewAddress(tx *entity.Tx, req *pb.ChangeGatheringRequest) error {
+	return checkAside(tx, req.GetAddress())
+}
+
+func checkAside(tx *entity.Tx, text string) error {
 	if !Checked.Of(tx) || text == "" {
 		return nil
 	}

@@ -27,6 +27,8 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Before(checkScheduled),
 	entity.Before(checkRescheduled),
 	entity.Before(checkExplanation),
+	entity.Before(checkAddress),
+	entity.Before(checkNewAddress),
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{

@@ -327,6 +327,52 @@ export interface Methods {
   'Friends.List': [ListFriendsRequest, ListFriendsResponse];
   /** Requests lists the requests that the caller has received and sent. */
   'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
+  /**
+   * Create announces a gathering, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
+   * If the organiser leaves the tribe, their gatherings are called off.
+   */
+  'Gatherings.Create': [CreateGatheringRequest, CreateGatheringResponse];
+  /** Get returns a date of a gathering. If the caller may not read it, the error is the same as if there were none. */
+  'Gatherings.Get': [GetGatheringRequest, GetGatheringResponse];
+  /** List returns the dates in a tribe that are not over and that the caller may read, the earliest first. */
+  'Gatherings.List': [ListGatheringsRequest, ListGatheringsResponse];
+  /** Mine is List for all tribes of the caller, with only the dates that they organise, go to, may go to or wait for. It returns the first 50. */
+  'Gatherings.Mine': [MyGatheringsRequest, MyGatheringsResponse];
+  /**
+   * Change changes the fields that are set, for all dates. Only the organiser may do this. More seats go to those who wait, and there
+   * cannot be fewer than are taken. If the area or the address changes, all who have answered are told.
+   */
+  'Gatherings.Change': [ChangeGatheringRequest, ChangeGatheringResponse];
+  /**
+   * Move gives a date another time. It must stay between the dates before and after it. Only the organiser may do this. Answers stay,
+   * and all who have answered are told.
+   */
+  'Gatherings.Move': [MoveGatheringRequest, MoveGatheringResponse];
+  /** Cancel calls off one date, or all that are not over, for good. The organiser and moderators may do this. All who have answered are told. */
+  'Gatherings.Cancel': [CancelGatheringRequest, CancelGatheringResponse];
+  /**
+   * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
+   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever has a seat and
+   * asks for more guests than there is room for is refused, and keeps what they have.
+   */
+  'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
+  /**
+   * People lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
+   * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
+   */
+  'Gatherings.People': [GatheringPeopleRequest, GatheringPeopleResponse];
+  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again. Only the organiser may do this. */
+  'Gatherings.TurnAway': [TurnAwayRequest, TurnAwayResponse];
+  /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
+  'Gatherings.CheckIn': [CheckInRequest, CheckInResponse];
+  /** Download returns dates of a gathering as an iCalendar file. It is a copy: to follow changes, use Calendars. */
+  'Gatherings.Download': [DownloadGatheringRequest, DownloadGatheringResponse];
+  /** Open gives the caller a calendar. If they had this one, it gets a new address, and the old one ends. */
+  'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
+  /** List returns the caller's calendars. */
+  'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
+  /** Close ends a calendar. */
+  'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
   /** Create creates a group, whose owner is the caller. */
   'Groups.Create': [CreateGroupRequest, CreateGroupResponse];
   /** Get returns the name and the settings of a group or a channel. */
@@ -925,6 +971,12 @@ export type Query =
   | 'Friends.Rules'
   | 'Friends.List'
   | 'Friends.Requests'
+  | 'Gatherings.Get'
+  | 'Gatherings.List'
+  | 'Gatherings.Mine'
+  | 'Gatherings.People'
+  | 'Gatherings.Download'
+  | 'Calendars.List'
   | 'Groups.Get'
   | 'Groups.Members'
   | 'Groups.AddedBy'
@@ -1040,6 +1092,9 @@ export interface Events {
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
   FriendTagged: FriendTagged;
+  GatheringChanged: GatheringChanged;
+  AttendanceChanged: AttendanceChanged;
+  CalendarsChanged: CalendarsChanged;
   CustomRolesChanged: CustomRolesChanged;
   OwnRightsChanged: OwnRightsChanged;
   JoinRequestsChanged: JoinRequestsChanged;
@@ -1109,6 +1164,7 @@ export type Signal =
   | 'ReadMoved'
   | 'DeliveredMoved'
   | 'EncountersChanged'
+  | 'AttendanceChanged'
   | 'OwnRightsChanged'
   | 'JoinRequestsChanged'
   | 'LiveMoved'
@@ -1218,7 +1274,14 @@ export type RightKind =
   | 'BAN'
   | 'SEE_LOG'
   | 'CHANGE_SETTINGS'
-  | 'MANAGE_ROLES';
+  | 'MANAGE_ROLES'
+  /**
+   * Every member has the following rights, unless they are withheld.
+   * Announce gatherings. It is of no use without SEND.
+   */
+  | 'ORGANISE'
+  /** It is of no use without SEND_PICTURES or SEND_FILMS. */
+  | 'ADD_TO_ALBUMS';
 
 /** A CustomRole gives rights to the members who have it, or takes them away. */
 export interface CustomRole {
@@ -1307,7 +1370,7 @@ export interface Permissions {
   /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
   pin?: Role;
   /**
-   * Rights from SEND_PICTURES to COMMENT that members have only through a custom role. Admins keep them.
+   * Rights from SEND_PICTURES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
    * In a change, an empty list leaves them as they are.
    */
   withheld?: RightKind[];
@@ -2411,7 +2474,20 @@ export type PostNoticeWhy =
   /** To the user's comment. */
   | 'REPLIED'
   /** In the post or in a comment. */
-  | 'MENTIONED';
+  | 'MENTIONED'
+  /**
+   * The post is a gathering for which the user has answered.
+   * They have moved up from the waiting list.
+   */
+  | 'SEATED'
+  /** By the organiser. */
+  | 'TURNED_AWAY'
+  /** Its time or its place has changed. */
+  | 'RESCHEDULED'
+  /** The post may be gone, too. */
+  | 'CALLED_OFF'
+  | 'TOMORROW'
+  | 'IN_AN_HOUR';
 
 /** A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments. */
 export interface PostNotice {
@@ -2423,6 +2499,8 @@ export interface PostNotice {
   /** Unix milliseconds. */
   at?: number;
   unread?: boolean;
+  /** Of the gathering; 0: it is about none. */
+  date?: number;
 }
 
 export interface GiveConsentRequest {
@@ -3698,6 +3776,338 @@ export interface PendingFriend {
   /** To the user's questions. */
   answers?: string[];
 }
+
+export type RepetitionEvery =
+  | 'EVERY_UNSPECIFIED'
+  | 'DAY'
+  | 'WEEK'
+  /** On the same day of the month, which can be the 28th at most. */
+  | 'MONTH'
+  /** Such as the second Tuesday. A fifth one stands for the last. */
+  | 'WEEKDAY_OF_MONTH';
+
+/**
+ * Repetition says how a gathering repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
+ * been put forward, and lasts as long as the first. The last one must begin within 366 days of the first.
+ */
+export interface Repetition {
+  every?: RepetitionEvery;
+  /** 2: every other day, week or month. The default is 1. */
+  interval?: number;
+  /** The number of dates: 2 to 53. Nothing repeats for ever. */
+  times?: number;
+}
+
+export type AttendanceState =
+  /** They have not answered. */
+  | 'STATE_UNSPECIFIED'
+  /** They have a seat. */
+  | 'GOING'
+  | 'WAITING'
+  | 'MAYBE'
+  | 'NOT_GOING'
+  | 'TURNED_AWAY';
+
+/** Attendance is what somebody is to a date. */
+export interface Attendance {
+  state?: AttendanceState;
+  guests?: number;
+  unlisted?: boolean;
+  /** On the waiting list, from 1. In a list of dates it is 0 for places after 30. */
+  place?: number;
+  /** With a seat: to show to the organiser, such as "17-K7QM". */
+  code?: string;
+  arrived?: boolean;
+}
+
+/** A GatheringItem is one date of a gathering as one reader sees it. */
+export interface GatheringItem {
+  conversation_id?: number;
+  /** Of the post. */
+  seq?: number;
+  /** From 1. */
+  date?: number;
+  /** How many the gathering has. */
+  dates?: number;
+  /** Its name. */
+  tribe?: string;
+  /** User id of the organiser; empty: they were erased. */
+  by?: string;
+  title?: string;
+  description?: string;
+  /** Unix milliseconds. */
+  starts_at?: number;
+  /** Unix milliseconds. */
+  ends_at?: number;
+  /** Such as "Europe/Berlin". */
+  zone?: string;
+  repetition?: Repetition;
+  cancelled?: boolean;
+  /** An H3 cell of resolution 8, in hexadecimal digits; empty: none was given. */
+  area?: string;
+  /** Only for the organiser, and for whoever has a seat on a date that is to come. */
+  address?: string;
+  has_address?: boolean;
+  /** 0: there is no limit. */
+  seats?: number;
+  /** How many each person may bring. */
+  guests?: number;
+  /** Seats that are taken, with guests. */
+  going?: number;
+  /** People, without their guests. */
+  waiting?: number;
+  maybe?: number;
+  /** With guests. Only for the organiser. */
+  arrived?: number;
+  mine?: Attendance;
+  /** The caller is one. Otherwise they must join the tribe before they answer. */
+  member?: boolean;
+  /** The caller does. */
+  organises?: boolean;
+  may_cancel?: boolean;
+  /** Grows with each change of the gathering. */
+  revision?: number;
+  /** Unix milliseconds. */
+  changed_at?: number;
+}
+
+export interface CreateGatheringRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** One line of up to 100 characters. */
+  title?: string;
+  /** Up to 1,000 characters. */
+  description?: string;
+  /** On the clocks of the zone, such as "2027-03-14T19:30", within two years. A time that these skip is refused. Of one that they show twice, the first is meant. */
+  starts?: string;
+  /** As `starts`, and at most 14 days after it. */
+  ends?: string;
+  /** Such as "Europe/Berlin", or "UTC". */
+  zone?: string;
+  repetition?: Repetition;
+  /** An H3 cell of resolution 8, in hexadecimal digits. All who read the post see it. */
+  area?: string;
+  /** Up to 300 characters; it may be a link. Only people with a seat see it. */
+  address?: string;
+  /** Up to 100,000; 0: there is no limit. The organiser needs none. */
+  seats?: number;
+  /** How many each person may bring: up to 10, and fewer than there are seats. */
+  guests?: number;
+  readers?: Readers;
+}
+
+export interface CreateGatheringResponse {
+  seq?: number;
+}
+
+export interface GetGatheringRequest {
+  conversation_id: number;
+  seq?: number;
+  /** 0: the next that is neither over nor called off, or else the last. */
+  date?: number;
+}
+
+export interface GetGatheringResponse {
+  gathering?: GatheringItem;
+}
+
+export interface ListGatheringsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default, and 50 the maximum. */
+  limit?: number;
+  /** Only the dates of this gathering, also those that are over; 0: of all. */
+  seq?: number;
+  /** Only those that the caller organises, goes to, may go to or waits for. */
+  mine?: boolean;
+  /** Also those that have ended lately: within the policy's attendance_life. */
+  recent?: boolean;
+  /** Of each gathering only the first date that is neither over nor called off. */
+  once?: boolean;
+}
+
+/** ListGatheringsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist. */
+export interface ListGatheringsResponse {
+  gatherings?: GatheringItem[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export type MyGatheringsRequest = Record<string, never>;
+
+export interface MyGatheringsResponse {
+  gatherings?: GatheringItem[];
+}
+
+/** ChangeGatheringRequest has fields of CreateGatheringRequest. An empty text removes what was there. */
+export interface ChangeGatheringRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  title?: string;
+  description?: string;
+  area?: string;
+  address?: string;
+  seats?: number;
+  /** Guests who have seats keep them. Whoever waits with more gets seats for only so many. */
+  guests?: number;
+}
+
+export type ChangeGatheringResponse = Record<string, never>;
+
+export interface MoveGatheringRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The default is 1. */
+  date?: number;
+  /** As in CreateGatheringRequest, in the zone of the gathering. */
+  starts?: string;
+  ends?: string;
+}
+
+export type MoveGatheringResponse = Record<string, never>;
+
+export interface CancelGatheringRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** 0: all that are not over. */
+  date?: number;
+}
+
+export type CancelGatheringResponse = Record<string, never>;
+
+export interface AnswerGatheringRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The default is 1. */
+  date?: number;
+  /** GOING, MAYBE or NOT_GOING; absent: take the answer back. */
+  state?: AttendanceState;
+  /** Only with GOING. */
+  guests?: number;
+  /** Only the organiser sees this answer. */
+  unlisted?: boolean;
+}
+
+/** AnswerGatheringResponse says what has become of the answer. It has no code: Get returns that, and the address. */
+export interface AnswerGatheringResponse {
+  mine?: Attendance;
+}
+
+export interface GatheringPeopleRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The default is 1. */
+  date?: number;
+  /** The default is GOING. */
+  state?: AttendanceState;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 100 is the maximum. */
+  limit?: number;
+}
+
+/** GatheringPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
+export interface GatheringPeopleResponse {
+  people?: Attendee[];
+  cursor?: string;
+}
+
+export interface Attendee {
+  user_id?: string;
+  guests?: number;
+  /** Only for the organiser. */
+  arrived?: boolean;
+}
+
+export interface TurnAwayRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The default is 1. */
+  date?: number;
+  user_id?: string;
+}
+
+export type TurnAwayResponse = Record<string, never>;
+
+/** CheckInRequest has either a code or a user_id. */
+export interface CheckInRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The default is 1. */
+  date?: number;
+  /** Case, spaces and the hyphen do not matter. */
+  code?: string;
+  user_id?: string;
+}
+
+export interface CheckInResponse {
+  guests?: number;
+  /** They had arrived before: somebody may have copied their code. */
+  again?: boolean;
+  user_id?: string;
+}
+
+export interface DownloadGatheringRequest {
+  conversation_id: number;
+  seq?: number;
+  /** 0: all that are not over. */
+  date?: number;
+}
+
+export interface DownloadGatheringResponse {
+  calendar?: string;
+}
+
+export interface OpenCalendarRequest {
+  request_id?: string;
+  /** All gatherings of this tribe of the caller's; 0: what Gatherings.Mine lists. */
+  tribe_id?: number;
+}
+
+export type OpenCalendarResponse = Record<string, never>;
+
+export type ListCalendarsRequest = Record<string, never>;
+
+export interface ListCalendarsResponse {
+  calendars?: CalendarItem[];
+}
+
+export interface CalendarItem {
+  tribe_id?: number;
+  /** On this server, such as "/calendar/….ics". */
+  path?: string;
+  /** When it was opened, in Unix milliseconds. */
+  at?: number;
+}
+
+export interface CloseCalendarRequest {
+  request_id?: string;
+  tribe_id?: number;
+}
+
+export type CloseCalendarResponse = Record<string, never>;
+
+/** GatheringChanged is sent when a gathering was announced, changed or called off, and when one of its dates is over. Get it again. */
+export interface GatheringChanged {
+  /** Seq of the post. */
+  seq?: number;
+}
+
+/** AttendanceChanged is sent to somebody whose answer, seat or place has changed, and to the organiser. Others see new numbers when they ask. */
+export interface AttendanceChanged {
+  /** Seq of the post. */
+  seq?: number;
+}
+
+/** CalendarsChanged tells the user's devices to list their calendars again. */
+export type CalendarsChanged = Record<string, never>;
 
 export interface CreateCustomRoleRequest {
   conversation_id: number;

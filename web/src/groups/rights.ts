@@ -3,14 +3,16 @@
 import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../api/types.gen.ts';
 import { rank } from '../store/dialog.ts';
 
-export const everyday = ['SEND_PICTURES', 'SEND_FILMS', 'SEND_VOICE', 'SEND_FILES', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'COMMENT'] as const;
+export const everyday = ['SEND_PICTURES', 'SEND_FILMS', 'SEND_VOICE', 'SEND_FILES', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'] as const;
 export const ordinary = ['SEND', ...everyday, 'INVITE', 'PIN', 'CHANGE_INFO'] as const;
 const moderating = ['APPROVE', 'DELETE_MESSAGES', 'RESTRICT', 'BAN', 'SEE_LOG', 'CHANGE_SETTINGS', 'MANAGE_ROLES'] as const;
 export const allRights = [...ordinary, ...moderating];
 export type Right = (typeof allRights)[number];
 
-/** meant leaves out what means nothing in a conversation: only posts have comments. */
-export const meant = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) => rights.filter((r) => r !== 'COMMENT' || type === 'TRIBE');
+const ofTribes: Right[] = ['COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'];
+
+/** meant leaves out what means nothing in a conversation. */
+export const meant = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) => rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
 
 const moderates = (right: string) => (moderating as readonly string[]).includes(right);
 

@@ -5,6 +5,7 @@ export const en = {
     SEND_POLLS: 'Create polls', SEND_LINKS: 'Send links', REACT: 'React and vote', COMMENT: 'Comment', INVITE: 'Invite people', PIN: 'Pin',
     CHANGE_INFO: 'Change the name', APPROVE: 'Decide who joins', DELETE_MESSAGES: 'Delete what others wrote', RESTRICT: 'Restrict people',
     BAN: 'Remove people', SEE_LOG: 'See the log', CHANGE_SETTINGS: 'Change settings', MANAGE_ROLES: 'Manage roles',
+    ORGANISE: 'Announce events', ADD_TO_ALBUMS: 'Add to albums',
   },
   membersCan: 'What members can do',
   byRequest: 'People can ask to join',

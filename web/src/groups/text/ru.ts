@@ -7,6 +7,7 @@ export const ru: Words = {
     SEND_POLLS: 'Создавать опросы', SEND_LINKS: 'Отправлять ссылки', REACT: 'Реагировать и голосовать', COMMENT: 'Комментировать', INVITE: 'Приглашать', PIN: 'Закреплять',
     CHANGE_INFO: 'Менять название', APPROVE: 'Рассматривать заявки', DELETE_MESSAGES: 'Удалять чужие сообщения', RESTRICT: 'Ограничивать',
     BAN: 'Исключать', SEE_LOG: 'Видеть журнал', CHANGE_SETTINGS: 'Менять настройки', MANAGE_ROLES: 'Управлять ролями',
+    ORGANISE: 'Объявлять встречи', ADD_TO_ALBUMS: 'Пополнять альбомы',
   },
   membersCan: 'Что могут участники',
   byRequest: 'Можно подать заявку',

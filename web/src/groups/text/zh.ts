@@ -7,6 +7,7 @@ export const zh: Words = {
     SEND_POLLS: '发起投票', SEND_LINKS: '发送链接', REACT: '回应和投票', COMMENT: '评论', INVITE: '邀请他人', PIN: '置顶',
     CHANGE_INFO: '修改名称', APPROVE: '审批加入申请', DELETE_MESSAGES: '删除他人的消息', RESTRICT: '限制成员',
     BAN: '移出成员', SEE_LOG: '查看日志', CHANGE_SETTINGS: '修改设置', MANAGE_ROLES: '管理角色',
+    ORGANISE: '发起活动', ADD_TO_ALBUMS: '向相册添加',
   },
   membersCan: '成员可以做什么',
   byRequest: '可以申请加入',

@@ -1,0 +1,108 @@
+package gatherings
+
+import (
+	"crypto/hmac"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// maxCalendarDates bounds a calendar to some hundred kilobytes. The latest dates are left out.
+const maxCalendarDates = 500
+
+var calendars = entity.TableBy[pb.CalendarKey]()
+
+func openCalendar(tx *entity.Tx, req *pb.OpenCalendarRequest) (*pb.OpenCalendarResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if req.TribeId != 0 && !user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: req.TribeId}) {
+		return nil, entity.Errorf(entity.NotFound, "you are in no such tribe")
+	}
+	calendars.Put(tx, pb.CalendarKey{Tribe: req.TribeId}, &pb.Calendar{At: tx.Now().UnixMilli(), Opened: tx.Emit(&pb.CalendarsChanged{})})
+	return &pb.OpenCalendarResponse{}, nil
+}
+
+func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendarsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListCalendarsResponse{}
+	for key, row := range calendars.Scan(v, nil) {
+		address := entity.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Proof: proof(v, key, row)}
+		resp.Calendars = append(resp.Calendars, &pb.CalendarItem{TribeId: key.Tribe, Path: address.Path(), At: row.At})
+	}
+	return resp, nil
+}
+
+// proof is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
+func proof(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [entity.CalendarProofBytes]byte {
+	return [entity.CalendarProofBytes]byte(v.Seal("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
+}
+
+func closeCalendar(tx *entity.Tx, req *pb.CloseCalendarRequest) (*pb.CloseCalendarResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	endCalendar(tx, req.TribeId)
+	return &pb.CloseCalendarResponse{}, nil
+}
+
+func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
+	endCalendar(tx, e.ConversationId)
+	return nil
+}
+
+func endCalendar(tx *entity.Tx, tribe uint64) {
+	if key := (pb.CalendarKey{Tribe: tribe}); calendars.Has(tx, key) {
+		calendars.Delete(tx, key)
+		tx.EmitUnsigned(&pb.CalendarsChanged{})
+	}
+}
+
+// signedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
+func signedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
+	if e.Replaced || e.DeviceId != "" && e.DeviceId == tx.Caller().Device {
+		return nil
+	}
+	if len(user.LatestFirst(calendars.Scan(tx, nil))) > 0 {
+		calendars.DeleteAll(tx, nil)
+		tx.EmitUnsigned(&pb.CalendarsChanged{})
+	}
+	return nil
+}
+
+func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOwnerResponse, error) {
+	key := pb.CalendarKey{Tribe: req.TribeId}
+	account, _ := user.Accounts.Get(v)
+	if row, ok := calendars.Get(v, key); ok && !user.IsErased(v) {
+		if right := proof(v, key, row); hmac.Equal(right[:], req.Proof) {
+			return &pb.CalendarOwnerResponse{UserId: account.GetUserId()}, user.RequireMet(v)
+		}
+	}
+	return nil, entity.NoCalendar()
+}
+
+// readCalendar fails if a tribe does. A calendar program would delete what is missing.
+func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendarResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	name, each := "Kith", ofAllTribes(v)
+	if req.TribeId != 0 {
+		tribe, err := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: req.TribeId})
+		if err != nil {
+			return nil, err
+		}
+		name, each = tribe.Name, []*pb.ListGatheringsRequest{{ConversationId: req.TribeId, Limit: maxPage}}
+	}
+	for _, one := range each {
+		one.Recent = true
+	}
+	all, err := collect(v, each, maxCalendarDates)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.ReadCalendarResponse{Calendar: subscription(name, all[:min(len(all), maxCalendarDates)], req.Client)}, nil
+}

@@ -1,0 +1,175 @@
+package gatherings
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A gathering has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
+
+var attendanceLife = entity.NewSpan("attendance_life", 30*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+	About: "is how long a tribe remembers who has answered for a gathering and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
+
+// stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
+func stageTimes(d *pb.Gathering_Date, zone *time.Location) []time.Time {
+	starts := time.UnixMilli(d.StartsAt).In(zone)
+	dayBefore, _ := instant(wallOf(starts).Add(-day), zone)
+	return []time.Time{dayBefore, starts.Add(-time.Hour), time.UnixMilli(d.EndsAt)}
+}
+
+// stageAt returns the stage up to OVER that a date has at a time.
+func stageAt(now time.Time, d *pb.Gathering_Date, zone *time.Location) (stage pb.Gathering_Date_Stage) {
+	for _, at := range stageTimes(d, zone) {
+		if !now.Before(at) {
+			stage++
+		}
+	}
+	return stage
+}
+
+func (g gathering) timer() entity.Key { return pb.GatheringKey{Seq: g.seq}.AppendTo(nil) }
+
+// soon leaves it to another Step to settle a gathering.
+func (g gathering) soon(tx *entity.Tx) {
+	tx.TellAtUnsigned(g.timer(), tx.Now(), &pb.TickGatheringRequest{Seq: g.seq})
+}
+
+func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringResponse, error) {
+	if g, ok := load(tx, req.Seq); ok && conversation.Stands(tx, req.Seq) && g.settle(tx) {
+		tx.EmitUnsigned(&pb.GatheringChanged{Seq: g.seq})
+	}
+	return &pb.TickGatheringResponse{}, nil
+}
+
+// settle does what is due, stores the gathering and sets its timer. It reports whether a date has ended.
+func (g gathering) settle(tx *entity.Tx) (ended bool) {
+	zone, left := entity.Zone(g.Zone), atOnce
+	row, next := &pb.OpenGathering{Organiser: g.Organiser}, time.Time{}
+	for i := range uint32(len(g.Dates)) {
+		d := g.on(i + 1)
+		if d.Stage == pb.Gathering_Date_FORGOTTEN {
+			continue
+		}
+		ended = d.advance(tx, zone) || ended
+		times := append(stageTimes(d.Gathering_Date, zone), time.UnixMilli(d.EndsAt).Add(attendanceLife.Of(tx)))
+		if tx.Now().Before(times[d.Stage]) {
+			left = d.fill(tx, left)
+		} else if left = d.forget(tx, left); d.Stage == pb.Gathering_Date_FORGOTTEN {
+			continue
+		}
+		if row.EndsAt = max(row.EndsAt, d.EndsAt); next.IsZero() || times[d.Stage].Before(next) {
+			next = times[d.Stage]
+		}
+	}
+	conversation.Gatherings.Put(tx, pb.GatheringKey{Seq: g.seq}, g.CloneVT())
+	if next.IsZero() {
+		open.Delete(tx, pb.OpenGatheringKey{Seq: g.seq})
+		addresses.Delete(tx, g.addressKey())
+		return ended
+	}
+	if open.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
+		next = tx.Now()
+	}
+	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
+	return ended
+}
+
+// advance brings a date to its stage, and reports whether it has ended by that. After a pause of the server only the latest
+// reminder is sent, and none when the date has begun.
+func (d date) advance(tx *entity.Tx, zone *time.Location) (ended bool) {
+	was := d.Stage
+	switch d.Stage = stageAt(tx.Now(), d.Gathering_Date, zone); {
+	case d.Stage <= was || d.Cancelled:
+	case d.Stage == pb.Gathering_Date_OVER:
+		return true
+	case d.StartsAt <= tx.Now().UnixMilli():
+	case d.Stage == pb.Gathering_Date_DAY_BEFORE:
+		d.of.tell(tx, pb.PostNotice_TOMORROW, d.number)
+	default:
+		d.of.tell(tx, pb.PostNotice_IN_AN_HOUR, d.number)
+	}
+	return false
+}
+
+// forget deletes at most so many answers, and returns how many more it could have.
+func (d date) forget(tx *entity.Tx, most int) (left int) {
+	var members []uint32
+	for _, ticket := range tickets.Scan(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number)) {
+		if len(members) == most {
+			break
+		}
+		members = append(members, ticket.Member)
+	}
+	for _, member := range members {
+		d.withdraw(tx, member)
+	}
+	if len(members) < most {
+		tallies.Delete(tx, d.tallyKey())
+		d.Stage = pb.Gathering_Date_FORGOTTEN
+	}
+	return most - len(members)
+}
+
+// tell begins to tell all who may come on some dates. The earliest date comes last, so that its notice stays.
+func (g gathering) tell(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
+	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
+	if slices.Reverse(dates); len(dates) > 0 {
+		tx.Continue(&pb.TellGatheredRequest{Seq: g.seq, Dates: dates, Why: why})
+	}
+}
+
+func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredResponse, error) {
+	g, ok := load(tx, req.Seq)
+	if !ok || len(req.Dates) == 0 {
+		return &pb.TellGatheredResponse{}, nil
+	}
+	d, err := g.date(req.Dates[0])
+	if err != nil {
+		return nil, err
+	}
+	next := &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why}
+	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
+	var members []*pb.Member
+	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(g.seq, d.number), last) {
+		if looked++; looked > atOnce {
+			next.Dates, next.State, next.Ticket = req.Dates, last.State, last.Ticket
+			break
+		}
+		last = key
+		if m, here := conversation.Member(tx, conversation.Name(tx, ticket.Member)); here && concerns(req.Why, pb.Attendance_State(key.State)) {
+			members = append(members, m)
+		}
+	}
+	switch {
+	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
+	case d.comes(tx) && conversation.Stands(tx, g.seq):
+		members = conversation.WhoReads(tx, g.seq, members)
+	default:
+		members = nil
+	}
+	for _, m := range members {
+		if m.UserId != tx.Caller().User || isReminder(req.Why) {
+			d.notify(tx, m.UserId, req.Why)
+		}
+	}
+	if len(next.Dates) > 0 {
+		tx.Continue(next)
+	}
+	return &pb.TellGatheredResponse{}, nil
+}
+
+func concerns(why pb.PostNotice_Why, state pb.Attendance_State) bool {
+	return mayCome(state) && (state != pb.Attendance_WAITING || !isReminder(why))
+}
+
+func isReminder(why pb.PostNotice_Why) bool {
+	return why == pb.PostNotice_TOMORROW || why == pb.PostNotice_IN_AN_HOUR
+}
+
+func (d date) notify(tx *entity.Tx, id string, why pb.PostNotice_Why) {
+	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.NotifyOfPostRequest{UserId: id, ConversationId: tx.Self().ID, Seq: d.of.seq, Date: d.number, Why: why})
+}

@@ -1,0 +1,389 @@
+// Package gatherings lets the members of a tribe meet. A gathering is a post, with rows for its dates and for who comes.
+//
+// gatherings.go announces and changes one, dates.go turns local times into dates, seats.go gives each seat once, people.go
+// says who comes and lets them in, show.go reads gatherings, due.go reminds and forgets, ending.go follows posts and
+// people that go, calendars.go has the addresses of calendars, and icalendar.go their format.
+package gatherings
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/geo"
+)
+
+// Feature is the gatherings feature.
+var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
+	conversation.Content(mark, conversation.ContentRules{}), // Only this feature sends gatherings.
+	entity.Command(create),
+	entity.Command(change),
+	entity.Command(move),
+	entity.Command(cancel),
+	entity.Query(get),
+	entity.Query(list),
+	entity.Query(mine),
+
+	entity.Command(answer),
+	entity.Command(turnAway),
+	entity.Query(people),
+	entity.Query(seen),
+	entity.Command(checkIn),
+
+	entity.Command(tick),
+	entity.Command(tellPage),
+
+	entity.After(memberLeft),
+	entity.After(memberRemoved),
+	entity.Before(forgotten),
+	entity.Command(abandon),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.Command(dropPage),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Query(download),
+	entity.Command(openCalendar),
+	entity.Query(listCalendars),
+	entity.Command(closeCalendar),
+	entity.Query(calendarOwner),
+	entity.Query(readCalendar),
+	entity.After(signedOut),
+	entity.After(dialogLeft),
+}, Trial: entity.Trial{
+	Values:   map[string][]string{"title": {"Picnic"}, "zone": {"Europe/Berlin"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}},
+	Mark:     mark,
+	Together: []string{"Gatherings.Create", "Gatherings.Answer"},
+}}
+
+// Limits in characters. The first two are those of Discord.
+const (
+	maxTitleChars       = 100
+	maxDescriptionChars = 1000
+	maxAddressChars     = 300 // with how to find the door
+)
+
+const (
+	// maxSeats is as many as a tribe has members.
+	maxSeats = 100_000
+	// maxGuests is a family. It bounds how many people move up when one cancels.
+	maxGuests = 10
+	// areaResolution makes an area about 0.7 km² large: a quarter, and not a house.
+	areaResolution = 8
+
+	// maxComing bounds the gatherings of a tribe that have dates to come. 100, as in Discord.
+	maxComing = 100
+	// maxOpen also counts those that have ended lately. Each list reads them.
+	maxOpen = 300
+	// maxOpenOfMember keeps one member from using these up. It does not hold for moderators.
+	maxOpenOfMember = 20
+)
+
+// mark is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
+const mark = "gathering"
+
+var (
+	addresses = entity.TableBy[pb.GatheringAddressKey]()
+	open      = entity.TableBy[pb.OpenGatheringKey]()
+)
+
+// A gathering is a row, which a command may change, with the seq of its post.
+type gathering struct {
+	*pb.Gathering
+	seq uint64
+}
+
+func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringResponse, error) {
+	me, err := conversation.RequireSender(tx)
+	if err != nil {
+		return nil, err
+	}
+	if err := mayOrganise(tx, me); err != nil {
+		return nil, err
+	}
+	g := gathering{Gathering: &pb.Gathering{
+		Organiser: me.Number, Zone: req.Zone, Repetition: req.Repetition, Area: req.Area, Seats: req.Seats, Guests: req.Guests,
+	}}
+	if g.Dates, err = datesOf(tx.Now(), req); err != nil {
+		return nil, err
+	}
+	content, err := text(tx, req.Title, req.Description)
+	if err := cmp.Or(err, g.validate()); err != nil {
+		return nil, err
+	}
+	if g.seq, err = conversation.Publish(tx, &pb.MessageSent{Content: content}, req.Readers); err != nil {
+		return nil, err
+	}
+	if err := g.setAddress(tx, req.Address); err != nil {
+		return nil, err
+	}
+	g.announce(tx)
+	return &pb.CreateGatheringResponse{Seq: g.seq}, nil
+}
+
+func mayOrganise(tx *entity.Tx, me *pb.Member) error {
+	info := conversation.Of(tx)
+	if info.Type != pb.Conversation_TRIBE {
+		return entity.Errorf(entity.Invalid, "only tribes have gatherings")
+	}
+	if err := conversation.RequireRight(tx, me, pb.Right_ORGANISE); err != nil {
+		return err
+	}
+	if info.Visibility != pb.Conversation_HIDDEN { // Strangers would learn where and when to find them.
+		if standing, err := user.Standing(tx, me.UserId); err != nil || standing.Minor {
+			return cmp.Or[error](err, entity.Errorf(entity.Denied, "only adults can organise a gathering in a tribe that strangers can find"))
+		}
+	}
+	all, coming, own := 0, 0, 0
+	for _, row := range open.Scan(tx, nil) {
+		if all++; row.EndsAt > tx.Now().UnixMilli() {
+			coming++
+		}
+		if row.Organiser == me.Number {
+			own++
+		}
+	}
+	switch {
+	case own >= maxOpenOfMember && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES):
+		return entity.Errorf(entity.TooLarge, "you can have at most %d gatherings in a tribe, with those that have ended lately; delete one first", maxOpenOfMember)
+	case coming >= maxComing || all >= maxOpen:
+		return entity.Errorf(entity.TooLarge, "a tribe can have at most %d gatherings to come, and %d with those that have ended lately", maxComing, maxOpen)
+	}
+	return nil
+}
+
+// text returns the words of a gathering as a text, which every client can show.
+func text(v entity.Viewer, title, description string) (*pb.Content, error) {
+	title, description = strings.TrimSpace(title), strings.TrimSpace(description)
+	if title == "" || strings.ContainsFunc(title, user.Steers) {
+		return nil, entity.Errorf(entity.Invalid, "a gathering needs a title of one line")
+	}
+	all := &pb.Text{
+		Text:     strings.TrimSpace(title + "\n" + description),
+		Entities: []*pb.TextEntity{{Type: mark, Length: uint32(conversation.UTF16Units(title))}},
+	}
+	content := &pb.Content{Type: &pb.Content_Text{Text: all}}
+	return content, cmp.Or(
+		conversation.ValidateProse("the title", title, maxTitleChars),
+		conversation.ValidateProse("the description", description, maxDescriptionChars),
+		conversation.ValidateContent(v, content, mark))
+}
+
+// words is the reverse of text.
+func words(post *entity.Event) (title, description string) {
+	title, description, _ = strings.Cut(conversation.Words(post.Body.(*pb.MessageSent).Content), "\n")
+	return title, description
+}
+
+func (g gathering) validate() error {
+	switch area, ok := geo.Parse(g.Area); {
+	case g.Area != "" && (!ok || area.Res() != areaResolution || area.String() != g.Area):
+		return entity.Errorf(entity.Invalid, "area must be an H3 cell of resolution %d, in lower case", areaResolution)
+	case g.Seats > maxSeats:
+		return entity.Errorf(entity.TooLarge, "a gathering has at most %d seats; 0 means that there is no limit", maxSeats)
+	case g.Guests > maxGuests:
+		return entity.Errorf(entity.TooLarge, "a person can bring at most %d guests", maxGuests)
+	case g.Seats != 0 && g.Guests >= g.Seats: // Otherwise somebody could wait for ever, with everybody else behind them.
+		return entity.Errorf(entity.Invalid, "there must be more seats than one person can bring guests")
+	}
+	return nil
+}
+
+func (g gathering) addressKey() pb.GatheringAddressKey {
+	return pb.GatheringAddressKey{Seq: g.seq, Member: g.Organiser}
+}
+
+func (g gathering) address(v entity.Viewer) string {
+	row, _ := addresses.Get(v, g.addressKey())
+	return row.GetAddress()
+}
+
+func (g gathering) setAddress(tx *entity.Tx, address string) error {
+	if address = strings.TrimSpace(address); address == "" {
+		addresses.Delete(tx, g.addressKey())
+		return nil
+	}
+	addresses.Put(tx, g.addressKey(), &pb.GatheringAddress{Address: address})
+	return cmp.Or(
+		conversation.ValidateProse("the address", address, maxAddressChars),
+		conversation.RequireContent(tx, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: address}}}))
+}
+
+// announce stores a gathering that was changed, and says so.
+func (g gathering) announce(tx *entity.Tx) {
+	g.Revision, g.ChangedAt, g.LastEndsAt = g.Revision+1, tx.Now().UnixMilli(), 0
+	for _, date := range g.Dates {
+		if !date.Cancelled {
+			g.LastEndsAt = max(g.LastEndsAt, date.EndsAt)
+		}
+	}
+	g.settle(tx)
+	tx.EmitUnsigned(&pb.GatheringChanged{Seq: g.seq})
+}
+
+func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringResponse, error) {
+	post, g, err := requireChanger(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	coming := g.coming(tx)
+	if len(coming) == 0 {
+		return nil, errOver()
+	}
+	old, address := g.CloneVT(), g.address(tx)
+	title, description := words(post)
+	g.Area, g.Seats, g.Guests = or(req.Area, g.Area), or(req.Seats, g.Seats), or(req.Guests, g.Guests)
+	content, err := text(tx, or(req.Title, title), or(req.Description, description))
+	if err := cmp.Or(err, g.validate(), g.requireSeats(tx, coming)); err != nil {
+		return nil, err
+	}
+	if req.Address != nil {
+		if err := g.setAddress(tx, *req.Address); err != nil {
+			return nil, err
+		}
+	}
+	moved, reworded := g.Area != old.Area || g.address(tx) != address, conversation.Reword(tx, post, content) != 0
+	if moved {
+		g.tell(tx, pb.PostNotice_RESCHEDULED, coming...)
+	}
+	if moved || reworded || !proto.Equal(old, g.Gathering) {
+		g.announce(tx)
+	}
+	return &pb.ChangeGatheringResponse{}, nil
+}
+
+// or returns an optional field if it is set.
+func or[T any](set *T, otherwise T) T {
+	if set != nil {
+		return *set
+	}
+	return otherwise
+}
+
+// requireSeats returns an error if there are fewer seats than people have got. Nobody loses theirs by a number.
+func (g gathering) requireSeats(tx *entity.Tx, dates []uint32) error {
+	for _, number := range dates {
+		if taken := g.on(number).tally(tx).Going; g.Seats != 0 && taken > g.Seats {
+			return entity.Errorf(entity.Conflict, "%d seats are taken, so there cannot be fewer; turn somebody away first", taken)
+		}
+	}
+	return nil
+}
+
+func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringResponse, error) {
+	_, g, err := requireChanger(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.dateToCome(tx, req.Date)
+	if err != nil {
+		return nil, err
+	}
+	starts, ends, err := span(tx.Now(), g.Zone, req.Starts, req.Ends)
+	if err != nil {
+		return nil, err
+	}
+	to, i := newDate(tx.Now(), starts, ends), int(d.number)-1
+	switch {
+	case to.StartsAt == d.StartsAt && to.EndsAt == d.EndsAt:
+		return &pb.MoveGatheringResponse{}, nil // Nothing changes, so there is no event.
+	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
+		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
+	}
+	g.Dates[i] = to
+	g.tell(tx, pb.PostNotice_RESCHEDULED, d.number)
+	g.announce(tx)
+	return &pb.MoveGatheringResponse{}, nil
+}
+
+func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringResponse, error) {
+	me, err := conversation.RequireMember(tx)
+	if err != nil {
+		return nil, err
+	}
+	post, g, err := find(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	if !g.mayCancel(tx, me) {
+		return nil, entity.Errorf(entity.Denied, "only the organiser and moderators can call off a gathering")
+	}
+	dates := g.coming(tx)
+	if req.Date != 0 {
+		if _, err := g.date(req.Date); err != nil {
+			return nil, err
+		}
+		dates = slices.DeleteFunc(dates, func(number uint32) bool { return number != req.Date })
+	}
+	if len(dates) > 0 && me.Number != g.Organiser {
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "gathering_cancelled", To: "true"})
+	}
+	g.callOff(tx, dates)
+	return &pb.CancelGatheringResponse{}, nil
+}
+
+func (g gathering) mayCancel(v entity.Viewer, me *pb.Member) bool {
+	return me != nil && (me.Number == g.Organiser || conversation.Can(v, me, pb.Right_DELETE_MESSAGES))
+}
+
+func (g gathering) callOff(tx *entity.Tx, dates []uint32) {
+	if len(dates) == 0 {
+		return
+	}
+	for _, number := range dates {
+		g.on(number).Cancelled = true
+	}
+	g.tell(tx, pb.PostNotice_CALLED_OFF, dates...)
+	g.announce(tx)
+}
+
+// find returns a gathering that the caller may read, with its post.
+func find(v entity.Viewer, seq uint64) (*entity.Event, gathering, error) {
+	post, _, err := conversation.Post(v, seq)
+	if err != nil {
+		return nil, gathering{}, err
+	}
+	g, ok := load(v, seq)
+	if !ok {
+		return nil, g, entity.Errorf(entity.NotFound, "post %d is not a gathering", seq)
+	}
+	return post, g, nil
+}
+
+// load returns a gathering, whoever may read it.
+func load(v entity.Viewer, seq uint64) (g gathering, ok bool) {
+	row, ok := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	if _, changes := v.(*entity.Tx); changes {
+		row = row.CloneVT()
+	}
+	return gathering{row, seq}, ok
+}
+
+// requireOrganiser is find for the organiser, while they are a member. act completes the sentence "only the organiser can …".
+func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, gathering, error) {
+	me, err := conversation.RequireMember(tx)
+	if err != nil {
+		return nil, gathering{}, err
+	}
+	post, g, err := find(tx, seq)
+	if err == nil && me.Number != g.Organiser {
+		err = entity.Errorf(entity.Denied, "only the organiser can %s", act)
+	}
+	return post, g, err
+}
+
+// requireChanger is requireOrganiser for what all readers will see, so they must still have the rights for it.
+func requireChanger(tx *entity.Tx, seq uint64) (*entity.Event, gathering, error) {
+	post, g, err := requireOrganiser(tx, seq, "change a gathering")
+	if err != nil {
+		return nil, g, err
+	}
+	me, _ := conversation.Member(tx, post.By)
+	return post, g, cmp.Or(conversation.RequireRight(tx, me, pb.Right_SEND), conversation.RequireRight(tx, me, pb.Right_ORGANISE))
+}

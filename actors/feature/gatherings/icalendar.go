@@ -1,0 +1,85 @@
+package gatherings
+
+import (
+	"fmt"
+	"time"
+
+	ics "github.com/arran4/golang-ical"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Each date is an event of its own, in UTC. A rule with a zone would be shorter, but dates differ in what the reader is to them,
+// and programs disagree about exceptions and about hours that the clocks skip.
+
+// refreshEvery is how often a calendar asks to be fetched, as RFC 7986 writes it.
+const refreshEvery = "PT1H"
+
+func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGatheringResponse, error) {
+	post, g, err := find(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	numbers := g.coming(v)
+	if req.Date != 0 || len(numbers) == 0 {
+		numbers = []uint32{max(req.Date, 1)}
+	}
+	reader, file := conversation.ReaderOf(v, v.Caller()), ics.NewCalendarFor("Kith")
+	for i, number := range numbers {
+		d, err := g.date(number)
+		if err != nil {
+			return nil, err
+		}
+		item := d.show(v, reader, post, 1)
+		if i > 0 && len(numbers)*entity.Weight(item) > entity.MaxPageBytes {
+			item.Description = "" // The reply has to fit into a frame.
+		}
+		add(file, item, "")
+	}
+	return &pb.DownloadGatheringResponse{Calendar: file.Serialize(ics.WithNewLineWindows)}, nil
+}
+
+// subscription returns a calendar that is fetched again and again. It is the same as long as its dates are.
+func subscription(name string, items []*pb.GatheringItem, client string) string {
+	file := ics.NewCalendarFor("Kith")
+	file.SetName(name)
+	file.SetRefreshInterval(refreshEvery)
+	file.SetXPublishedTTL(refreshEvery)
+	for _, item := range items {
+		add(file, item, client)
+	}
+	return file.Serialize(ics.WithNewLineWindows)
+}
+
+// add names nobody: the file goes to whoever keeps the reader's calendar.
+func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
+	e := file.AddEvent(fmt.Sprintf("%d-%d-%d@kith", item.ConversationId, item.Seq, item.Date))
+	e.SetDtStampTime(time.UnixMilli(item.ChangedAt))
+	e.SetSequence(int(item.Revision))
+	e.SetStartAt(time.UnixMilli(item.StartsAt))
+	e.SetEndAt(time.UnixMilli(item.EndsAt))
+	e.SetSummary(item.Title)
+	if item.Description != "" {
+		e.SetDescription(item.Description)
+	}
+	if item.Address != "" {
+		e.SetLocation(item.Address)
+	}
+	if client != "" {
+		e.SetURL(fmt.Sprintf("%s#/t/%d/%d", client, item.ConversationId, item.Seq))
+	}
+	state := item.Mine.GetState()
+	switch {
+	case item.Cancelled:
+		e.SetStatus(ics.ObjectStatusCancelled)
+	case state == pb.Attendance_WAITING || state == pb.Attendance_MAYBE:
+		e.SetStatus(ics.ObjectStatusTentative)
+	default:
+		e.SetStatus(ics.ObjectStatusConfirmed)
+	}
+	if item.Cancelled || state != pb.Attendance_GOING && !item.Organises {
+		e.SetTimeTransparency(ics.TransparencyTransparent) // It does not make them busy.
+	}
+}

@@ -1,0 +1,149 @@
+package gatherings
+
+import (
+	"cmp"
+	"encoding/base32"
+	"strconv"
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// doorsOpen is how long before a date people can be checked in.
+	doorsOpen = 12 * time.Hour
+	// codeLetters follow the number of the ticket in a code. 20 bits are enough, because only the organiser can try one.
+	codeLetters = 4
+)
+
+// codeAlphabet is Crockford's: it has no letters that look like digits.
+const codeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+func people(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeopleResponse, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	_, g, err := find(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.date(req.Date)
+	if err != nil {
+		return nil, err
+	}
+	state, organises := cmp.Or(req.State, pb.Attendance_GOING), me.Number == g.Organiser
+	if !organises && state != pb.Attendance_GOING && state != pb.Attendance_MAYBE {
+		return nil, entity.Errorf(entity.Denied, "only the organiser can see who waits or does not come")
+	}
+	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.GatheringPeopleResponse{}
+	for key, ticket := range tickets.ScanAfter(v, d.withState(state), d.ticketKey(state, after)) {
+		if limit--; limit < 0 {
+			resp.Cursor = entity.Cursor(after)
+			break
+		}
+		after = key.Ticket
+		row, id := d.answerOf(v, ticket.Member), conversation.Name(v, ticket.Member)
+		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && showsThemselves(v, id)) {
+			resp.People = append(resp.People, &pb.Attendee{UserId: id, Guests: row.GetGuests(), Arrived: organises && row.GetArrived()})
+		}
+	}
+	return resp, nil
+}
+
+// showsThemselves asks somebody who comes. Without an answer they are left out.
+func showsThemselves(v *entity.View, id string) bool {
+	said, _ := entity.Ask[*pb.SeenAtGatheringResponse](v, &pb.SeenAtGatheringRequest{UserId: id})
+	return said.GetYes()
+}
+
+// seen runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
+func seen(v *entity.View, _ *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
+	may := user.May(v, user.Other{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PROFILE).Allowed
+	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.Minor(v) || user.IsClose(v, v.Caller()))}, nil
+}
+
+func turnAway(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
+	_, g, err := requireOrganiser(tx, req.Seq, "turn people away")
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.dateToCome(tx, req.Date)
+	if err != nil {
+		return nil, err
+	}
+	m, _ := conversation.Member(tx, req.UserId)
+	switch state := d.answerOf(tx, m.GetNumber()).GetState(); {
+	case state == pb.Attendance_TURNED_AWAY:
+		return &pb.TurnAwayResponse{}, nil
+	case !mayCome(state):
+		return nil, entity.Errorf(entity.NotFound, "this person has not said that they may come")
+	case m.Number == g.Organiser:
+		return nil, entity.Errorf(entity.Invalid, "you cannot turn yourself away; change your answer")
+	}
+	d.withdraw(tx, m.Number)
+	d.enter(tx, m.Number, &pb.GatheringAnswer{State: pb.Attendance_TURNED_AWAY})
+	d.notify(tx, m.UserId, pb.PostNotice_TURNED_AWAY)
+	d.signal(tx, m.Number, g.Organiser)
+	g.settle(tx)
+	return &pb.TurnAwayResponse{}, nil
+}
+
+func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error) {
+	_, g, err := requireOrganiser(tx, req.Seq, "check people in")
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.dateToCome(tx, req.Date)
+	switch {
+	case err != nil:
+		return nil, err
+	case (req.Code == "") == (req.UserId == ""):
+		return nil, entity.Errorf(entity.Invalid, "give either a code or a user_id")
+	case time.UnixMilli(d.StartsAt).Sub(tx.Now()) > doorsOpen:
+		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.Period(doorsOpen))
+	}
+	member := d.holderOf(tx, req.Code)
+	if m, _ := conversation.Member(tx, req.UserId); m != nil {
+		member = m.Number
+	}
+	old := d.answerOf(tx, member)
+	if old.GetState() != pb.Attendance_GOING {
+		return nil, entity.Errorf(entity.NotFound, "this is nobody with a seat on this date")
+	}
+	if !old.Arrived {
+		row := old.CloneVT()
+		row.Arrived = true
+		d.withdraw(tx, member)
+		d.enter(tx, member, row)
+		d.signal(tx, member, g.Organiser)
+	}
+	return &pb.CheckInResponse{UserId: conversation.Name(tx, member), Guests: old.Guests, Again: old.Arrived}, nil
+}
+
+// code returns what the holder of a ticket shows at the door. It is stored nowhere.
+func (d date) code(v entity.Viewer, ticket uint64) string {
+	number := strconv.FormatUint(ticket, 10)
+	proof := v.Seal("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket))
+	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeLetters]
+}
+
+// holderOf returns the number of the member with a seat whose code this is, or 0.
+func (d date) holderOf(v entity.Viewer, code string) uint32 {
+	tidy := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
+	code = tidy(strings.ToUpper(code))
+	ticket, err := strconv.ParseUint(code[:max(0, len(code)-codeLetters)], 10, 64)
+	if err != nil || tidy(d.code(v, ticket)) != code {
+		return 0
+	}
+	row, _ := tickets.Get(v, d.ticketKey(pb.Attendance_GOING, ticket))
+	return row.GetMember()
+}

@@ -1,0 +1,175 @@
+package gatherings
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// usualPage and maxPage are numbers of dates: a few screens.
+	usualPage = 20
+	maxPage   = 50
+	// placesInList bounds how far each date of a list looks for the reader on its waiting list.
+	placesInList = 30
+)
+
+func get(v *entity.View, req *pb.GetGatheringRequest) (*pb.GetGatheringResponse, error) {
+	post, g, err := find(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.date(cmp.Or(req.Date, g.next(v)))
+	if err != nil {
+		return nil, err
+	}
+	return &pb.GetGatheringResponse{Gathering: d.show(v, conversation.ReaderOf(v, v.Caller()), post, maxWaiting)}, nil
+}
+
+// next returns the number of the next date that can take place, or else of the last.
+func (g gathering) next(v entity.Viewer) uint32 {
+	return append(g.coming(v), uint32(len(g.Dates)))[0]
+}
+
+// show returns a date of a gathering whose post the reader may read.
+func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Event, places uint32) *pb.GatheringItem {
+	g, me := d.of, reader.Member()
+	item := &pb.GatheringItem{
+		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
+		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.Cancelled,
+		Area: g.Area, Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
+	}
+	item.Title, item.Description = words(post)
+	if me == nil && !reader.Visits() {
+		return item // It is their own, and they have left: they learn nothing of what has happened since.
+	}
+	t, address := d.tally(v), g.address(v)
+	item.Tribe, item.HasAddress = conversation.Of(v).Name, address != ""
+	item.Going, item.Waiting, item.Maybe = t.Going, t.Waiting, t.Maybe
+	if me == nil {
+		return item
+	}
+	item.Member, item.Organises, item.MayCancel = true, me.Number == g.Organiser, d.comes(v) && g.mayCancel(v, me)
+	if item.Mine = d.attendance(v, me.Number, places); item.Organises {
+		item.Arrived = t.Arrived
+	}
+	// A seat on a date that is over does not show where the next ones are.
+	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.Planted(v, entity.AddressForAll)
+	if item.Organises || seated && d.comes(v) {
+		item.Address = address
+	}
+	return item
+}
+
+func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
+	after, ok := entity.SplitCursor(req.Cursor, len(date{Gathering_Date: &pb.Gathering_Date{}}.position()))
+	if req.Cursor != "" && !ok {
+		return nil, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+	}
+	resp, reader := &pb.ListGatheringsResponse{}, conversation.ReaderOf(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.Visits()) {
+		return resp, nil
+	}
+	limit, bytes := int(min(cmp.Or(req.Limit, usualPage), maxPage)), 0
+	posts := map[uint64]*entity.Event{} // nil: it is not for the reader
+	for _, d := range candidates(v, req, reader.Member().GetNumber()) {
+		if slices.Compare(d.position(), after) <= 0 {
+			continue
+		}
+		post, known := posts[d.of.seq]
+		if !known {
+			if e := v.Event(d.of.seq); e != nil && reader.Reads(e) {
+				post = e
+			}
+			posts[d.of.seq] = post
+		}
+		if post == nil {
+			continue
+		}
+		if len(resp.Gatherings) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.JoinCursor(after...)
+			break
+		}
+		item := d.show(v, reader, post, placesInList)
+		resp.Gatherings, bytes, after = append(resp.Gatherings, item), bytes+entity.Weight(item), d.position()
+	}
+	return resp, nil
+}
+
+// position is what lists are sorted by.
+func (d date) position() []uint64 { return []uint64{uint64(d.StartsAt), d.of.seq, uint64(d.number)} }
+
+// candidates returns the dates that a list asks for, in order, whoever may read them.
+func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (dates []date) {
+	answered := map[uint64][]uint32{}
+	if req.Mine {
+		for key, row := range answers.Scan(v, pb.GatheringAnswerByMember(member)) {
+			if mayCome(row.State) {
+				answered[key.Seq] = append(answered[key.Seq], key.Date)
+			}
+		}
+	}
+	seqs := []uint64{req.Seq}
+	if req.Seq == 0 {
+		for key, row := range open.Scan(v, nil) {
+			if (req.Recent || row.EndsAt > v.Now().UnixMilli()) && (!req.Mine || row.Organiser == member || answered[key.Seq] != nil) {
+				seqs = append(seqs, key.Seq)
+			}
+		}
+	}
+	for _, seq := range seqs {
+		g, _ := load(v, seq)
+		for i := range uint32(len(g.GetDates())) {
+			switch d := g.on(i + 1); {
+			case req.Mine && g.Organiser != member && !slices.Contains(answered[seq], d.number):
+			case req.Once && (!d.comes(v) || len(dates) > 0 && dates[len(dates)-1].of.seq == seq):
+			case req.Seq != 0, !d.isOver(v), req.Recent && d.Stage != pb.Gathering_Date_FORGOTTEN:
+				dates = append(dates, d)
+			}
+		}
+	}
+	slices.SortStableFunc(dates, func(a, b date) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
+	return dates
+}
+
+// mine runs on a user. They have no rows about gatherings: their tribes are asked.
+func mine(v *entity.View, _ *pb.MyGatheringsRequest) (*pb.MyGatheringsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	all, _ := collect(v, ofAllTribes(v), 0) // A damaged tribe does not hide the others.
+	page, _ := entity.TakePage(slices.All(all), maxPage, func(int) uint64 { return 0 })
+	return &pb.MyGatheringsResponse{Gatherings: page}, nil
+}
+
+// ofAllTribes returns a request for the user's own dates in each of their tribes.
+func ofAllTribes(v *entity.View) (each []*pb.ListGatheringsRequest) {
+	for key := range user.Tribes.Scan(v, nil) {
+		each = append(each, &pb.ListGatheringsRequest{ConversationId: key.Conversation, Limit: maxPage, Mine: true})
+	}
+	return each
+}
+
+// collect asks for lists, and for their next pages until it has enough dates. It returns them in order, also if a tribe has failed.
+func collect(v *entity.View, each []*pb.ListGatheringsRequest, enough int) (all []*pb.GatheringItem, err error) {
+	for len(each) > 0 {
+		var more []*pb.ListGatheringsRequest
+		for i, said := range entity.AskAll[*pb.ListGatheringsResponse](v, each) {
+			if all = append(all, said.Reply.GetGatherings()...); said.Err != nil {
+				err = said.Err
+			}
+			if next := each[i].CloneVT(); said.Reply.GetCursor() != "" {
+				next.Cursor, more = said.Reply.Cursor, append(more, next)
+			}
+		}
+		if each = more; len(all) >= enough {
+			break
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
+	return all, err
+}

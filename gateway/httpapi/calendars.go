@@ -1,0 +1,104 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/netip"
+	"net/url"
+	"time"
+
+	"github.com/valyala/fasthttp"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/limit"
+)
+
+var (
+	// calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just
+	// answered may press "refresh" a few times. A program that is refused keeps what it has.
+	calendarRate = limit.Rate{Each: 30 * time.Second, Burst: 20}
+	// wrongCalendarRate is for all paths that lead to no calendar, from one address. A provider may still ask for many that have ended.
+	wrongCalendarRate = limit.Per(600, time.Minute)
+)
+
+// A subscriber is a program that asks for a calendar. Without one, it stands for all wrong paths from its address.
+type subscriber struct {
+	from     netip.Prefix
+	calendar entity.CalendarAddress
+}
+
+// addCalendars adds the route of all calendars. Their paths are secrets, so they need no token.
+func (d *Door) addCalendars(hasClient bool) {
+	buckets := limit.NewBuckets[subscriber]()
+	d.addRoute(entity.CalendarPath, "calendar", func(x *exchange) *problem {
+		address, owner, p := d.calendarOf(x, buckets)
+		if p != nil {
+			return p
+		}
+		req := &pb.ReadCalendarRequest{TribeId: address.Tribe}
+		if hasClient {
+			req.Client = x.origin() + "/"
+		}
+		reply, p := d.ask(owner, req)
+		if p != nil {
+			return p
+		}
+		body := []byte(reply.(*pb.ReadCalendarResponse).Calendar)
+		x.ctx.Response.Header.Set("X-Robots-Tag", "noindex")
+		x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "private, no-cache")
+		if !x.has(tagOf(body)) {
+			x.ctx.SetContentType("text/calendar; charset=utf-8")
+			x.ctx.Response.SetBodyRaw(body)
+		}
+		return nil
+	}, fasthttp.MethodGet, fasthttp.MethodHead).below = true
+}
+
+// calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
+func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address entity.CalendarAddress, owner entity.Caller, p *problem) {
+	who := subscriber{from: limit.AddressOf(d.client(x))}
+	if wait := buckets.Take(who, wrongCalendarRate, d.now()); wait > 0 {
+		return address, owner, later(wait, "this address has asked for too many calendars that do not exist")
+	}
+	address, ok := entity.ParseCalendarPath(entity.CalendarPath + x.last())
+	owner.Tenant = address.Owner.Tenant
+	reply, p := proto.Message(nil), refusal(entity.NoCalendar())
+	if ok && d.policy(owner.Tenant) != nil {
+		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Proof[:]})
+	}
+	if p != nil {
+		return address, owner, p
+	}
+	buckets.Return(who, wrongCalendarRate)
+	if wait := buckets.Take(subscriber{who.from, address}, calendarRate, d.now()); wait > 0 {
+		return address, owner, later(wait, "this calendar is asked for too often; once an hour is enough")
+	}
+	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
+	return address, owner, nil
+}
+
+// later refuses a request that can be repeated after a time.
+func later(wait time.Duration, sentence string) *problem {
+	p := refuse(entity.Exhausted, "%s", sentence)
+	p.retryAfter = wait
+	return p
+}
+
+// ask runs a query of the gateway's own.
+func (d *Door) ask(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
+	c, refused := d.registry.OwnCall(caller, req)
+	if refused != nil {
+		return nil, refusal(refused)
+	}
+	return d.await(c, 0)
+}
+
+// origin returns the scheme and the host under which the client knows this server. Only its own machine reaches it without TLS.
+func (x *exchange) origin() string {
+	scheme := "https"
+	if limit.IsLoopback(x.host()) && !x.ctx.IsTLS() {
+		scheme = "http"
+	}
+	return (&url.URL{Scheme: scheme, Host: cmp.Or(string(x.ctx.Host()), "localhost")}).String()
+}
