@@ -27,6 +27,29 @@ const people = [['Priya', '/art/priya.svg'], ['Tomás', '/art/tomas.svg'], ['Е�
 /** Ann is here, and the others further and further to the north. */
 const geolocation = { latitude: 48.861, longitude: 2.336, accuracy: 20 };
 
+/** withEvents gives Ann a tribe in which she has a seat, waits for one, and organises a series. */
+async function withEvents(ann, all) {
+  const [priya, tomas] = all;
+  const { conversation_id } = await priya.call('Tribes.Create', { request_id: 'swimmers', name: 'Cold Water Swimmers', visibility: 'PUBLIC', description: 'All year round, and never alone.' });
+  for (const p of [ann, ...all.slice(1)]) await p.call('Groups.Join', { conversation_id });
+  const at = (hours) => new Date(Date.now() + hours * 3_600_000).toISOString().replace(/\d\d:[\d.]+Z/, '30');
+  const announces = async (p, title, hours, more, going) => {
+    const { seq } = await p.call('Gatherings.Create', { request_id: title, conversation_id, title, starts: at(hours), ends: at(hours + 2), zone: 'UTC', ...more });
+    for (const other of going) await other.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING', guests: other === tomas ? more.guests : 0 });
+    return seq;
+  };
+  const off = await announces(tomas, 'Film night', 900, {}, [ann]);
+  const series = await announces(ann, 'Зарядка на пляже', 11, { repetition: { every: 'WEEK', times: 8 }, seats: 6, guests: 2, address: 'By the lifeguard’s tower' }, all);
+  await ann.call('Gatherings.Cancel', { conversation_id, seq: series, date: 3 });
+  await tomas.call('Gatherings.Cancel', { conversation_id, seq: off });
+  await announces(tomas, 'New Year’s swim, no wetsuits', 400, {}, all.slice(2));
+  const full = await announces(priya, 'Rescue practice in the pool', 160, { seats: 3, zone: 'Asia/Hong_Kong', address: 'Lane 4' }, [...all.slice(1), ann]);
+  const where = { address: 'Sha Ha slipway, Sai Kung', area: latLngToCell(48.88, 2.37, 8), description: 'Round the island and back, at the pace of the slowest. Bring a bright cap and something warm to drink.' };
+  const seated = await announces(priya, 'Dawn swim to Sharp Island', 9, { ...where, seats: 11, guests: 1 }, [...all.slice(1), ann]);
+  await tomas.call('Messages.Send', { conversation_id: (await tomas.call('Directs.Open', { user_id: ann.id })).conversation_id, content: { shared_post: { conversation_id, seq: seated } } });
+  return { events: { tribe: conversation_id, series, full, seated } };
+}
+
 /** withTribes gives Ann a tribe with posts, comments and a report, and one that she can ask to join. */
 async function withTribes(ann, all) {
   const [priya, tomas, elena, wang, max, sam] = all;
@@ -50,7 +73,7 @@ async function withTribes(ann, all) {
   await ann.call('Favourites.Set', { conversation_id, seq, on: true, folder: 'Trips' });
   await priya.call('Messages.Send', { conversation_id: (await priya.call('Pages.Open', {})).conversation_id, content: { post: { text: { text: 'My year on the water' }, items: photos } }, readers: { kind: 'PUBLIC' } });
   const listed = await tomas.call('Tribes.Create', { request_id: 'tribe', name: 'Night Walkers of the Left Bank and Friends', visibility: 'LISTED', description: 'We set out when the last tram has gone.' });
-  return { tribe: conversation_id, posted: seq, listed: listed.conversation_id };
+  return { ...await withEvents(ann, all), tribe: conversation_id, posted: seq, listed: listed.conversation_id };
 }
 
 /** town fills somebody's chats, and returns the addresses of what is in them. */
@@ -141,7 +164,7 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, tribe, posted, listed }) => {
+const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, events, tribe, posted, listed }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
@@ -244,6 +267,15 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'tribes-stranger': [`#/t/${listed}`],
     ...Object.fromEntries(Object.entries({ posts: '', comments: posted, ...Object.fromEntries(['chats', 'members', 'about', 'reports', 'records', 'settings'].map((p) => [p, p])) }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]])),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
+    'tribes-events-wall': [`#/t/${events.tribe}`],
+    'tribes-events-list': [`#/t/${events.tribe}/events`],
+    'tribes-events-mine': ['#/t/events'],
+    'tribes-events-waiting': [`#/t/${events.tribe}/${events.full}`],
+    'tribes-events-area': [`#/t/${events.tribe}/${events.seated}`, (page) => page.locator('.one-post .detail button.further').click()],
+    'tribes-events-series': [`#/t/${events.tribe}/${events.series}`],
+    'tribes-events-guests': [`#/t/${events.tribe}/${events.series}`, (page) => page.locator('.one-post .gathered').click()],
+    'tribes-events-new': [`#/t/${events.tribe}/events`, (page) => page.locator('.planning .main').click()],
+    'tribes-events-calendar': ['#/t/events', (page) => page.locator('.stack .acts button').click()],
     'tribes-page': [`#/t/of/${priya.id}`],
     people: ['#/people'],
     friend: [`#/people/${friend}`],

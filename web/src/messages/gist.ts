@@ -9,6 +9,7 @@ export function gist(message: MessageSent | undefined): string {
   if (message.revoked) return t.deleted;
   const c = message.content;
   if (!c) return t.cannotSee;
+  if (gatheringOf(message)) return `${t.event}: ${gatheringOf(message)}`;
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
   if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : c.post.link?.url ?? t.post);
   if (c.shared_post) return t.post;
@@ -23,9 +24,13 @@ export function gist(message: MessageSent | undefined): string {
   return t.newer;
 }
 
-/** pollOf returns the question of a poll: the text that an entity of that type covers. */
-export function pollOf(message: MessageSent): string | undefined {
+/** pollOf returns the question of a poll, and gatheringOf the title of a gathering. */
+export const pollOf = (message: MessageSent) => covered(message, 'poll');
+export const gatheringOf = (message: MessageSent) => covered(message, 'gathering');
+
+/** covered is the text under an entity of a type. */
+function covered(message: MessageSent, type: string): string | undefined {
   const text = message.content?.text;
-  const poll = text?.entities?.find((e) => e.type === 'poll');
-  return poll && text?.text?.slice(poll.offset ?? 0, (poll.offset ?? 0) + (poll.length ?? 0));
+  const entity = text?.entities?.find((e) => e.type === type);
+  return entity && text?.text?.slice(entity.offset ?? 0, (entity.offset ?? 0) + (entity.length ?? 0));
 }

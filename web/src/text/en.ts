@@ -130,6 +130,7 @@ export const en = {
   dropHere: 'Drop files here to send them',
   asDocument: 'Send as a document',
   files: 'Files',
+  event: 'Event',
   poll: 'Poll',
   anonymousPoll: 'Anonymous poll',
   quiz: 'Quiz',

@@ -50,7 +50,9 @@ export function preferred(): Language {
 }
 
 const formats = new Map<string, Intl.DateTimeFormat>();
-function format(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
+
+/** format keeps a formatter for each name, because making one is slow. */
+export function format(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
   const key = language.value + name;
   let f = formats.get(key);
   if (!f) formats.set(key, (f = new Intl.DateTimeFormat(language.value === 'en' ? 'en-GB' : language.value, options)));

@@ -119,6 +119,7 @@ export const ru: Text = {
   dropHere: 'Перетащите файлы сюда, чтобы отправить',
   asDocument: 'Отправить как файл',
   files: 'Файлы',
+  event: 'Встреча',
   poll: 'Опрос',
   anonymousPoll: 'Анонимный опрос',
   quiz: 'Викторина',

@@ -119,6 +119,7 @@ export const zh: Text = {
   dropHere: '将文件拖到这里发送',
   asDocument: '以文件形式发送',
   files: '文件',
+  event: '活动',
   poll: '投票',
   anonymousPoll: '匿名投票',
   quiz: '测验',

@@ -6,6 +6,7 @@ import { takesCaption } from '../files/content.ts';
 import { openMenu, type Item, type placeOf } from '../look/menu.tsx';
 import { Radio } from '../look/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
+import { gatheringOf } from '../messages/gist.ts';
 import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollNow } from '../messages/polls.ts';
@@ -36,10 +37,10 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
   const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
   const poll = isPoll({ content }) && pollNow(conversation_id, seq);
-  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
+  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
   const remove = () => {
-    if (location.hash === toPost(item)) go(toWall(item));
+    if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toWall(item));
     post('Messages.Revoke', { conversation_id, seq }).then(renew).then(refocus, quietly);
   };
   openMenu(at, say.postMenu, [

@@ -55,8 +55,10 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
 /** A list that is asked for again is cut to so many pages. The others come back as the person reads on. */
 const renewed = 10;
 
-/** useListed is useAsked for a list in pages. Of the rest of a page it has the latest. */
-export function useListed<P extends { cursor?: string }, T extends { seq?: number }>(ask: (cursor: string) => Promise<P>, itemsOf: (page: P) => T[] | undefined, stale: Stale) {
+/** useListed is useAsked for a list in pages. Of the rest of a page it has the latest. Items differ by their seq, or by `keyOf`. */
+export function useListed<P extends { cursor?: string }, T extends object>(
+  ask: (cursor: string) => Promise<P>, itemsOf: (page: P) => T[] | undefined, stale: Stale, keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
+) {
   const want = useRef({ anew: true, more: false }).current;
   const [listed, askNow] = useAsked<{ page: P; pages: number; items: T[] }>(async (last) => {
     const { anew, more } = want;
@@ -66,7 +68,7 @@ export function useListed<P extends { cursor?: string }, T extends { seq?: numbe
     while (!list || (list.page.cursor && list.pages < wanted)) {
       const page = await ask(list?.page.cursor ?? '');
       const there: T[] = list?.items ?? [];
-      list = { page, pages: (list?.pages ?? 0) + 1, items: [...there, ...(itemsOf(page) ?? []).filter((item) => !there.some((old) => old.seq === item.seq))] };
+      list = { page, pages: (list?.pages ?? 0) + 1, items: [...there, ...(itemsOf(page) ?? []).filter((item) => !there.some((old) => keyOf(old) === keyOf(item)))] };
     }
     return list;
   }, (event) => { if (event.type === 'Connected' || stale(event)) return (want.anew = true); });

@@ -4,9 +4,10 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { call, type Refused } from '../api/link.ts';
-import type { PostItem } from '../api/types.gen.ts';
+import type { PostItem, PostNotice } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Rows, Switch } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
@@ -23,7 +24,7 @@ import type { List } from './tribes.tsx';
 import { say } from './words.ts';
 
 export function OwnList({ list }: { list: List }) {
-  const Shown = { activity: Activity, favourites: Favourites, seen: Seen }[list];
+  const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: Seen }[list];
   return (
     <section class="talk opened" aria-label={say.lists[list]}>
       <header class="bar"><a class="icon up" href={toTribe()} aria-label={t.back}><Icon name="back" /></a><h1 class="who"><span class="cut">{say.lists[list]}</span></h1></header>
@@ -31,6 +32,8 @@ export function OwnList({ list }: { list: List }) {
     </section>
   );
 }
+
+const Events = () => <Lazy load={() => import('../gatherings/lists.tsx')} what="MyEvents" />;
 
 /** So many are shown at first, and so many more at each tap. */
 const page = 20;
@@ -49,15 +52,20 @@ function Activity() {
     <>
       <Stranded all={stranded} />
       {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Comments.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
-      {some.length > 0 && <ul class="card rows lines">{some.map((n) => (
-        <Line key={keyOf(n)} of={n} at={n.at!} title={say.why[n.why ?? 'COMMENTED']}>{n.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>}</Line>
-      ))}</ul>}
+      {some.length > 0 && <ul class="card rows lines">{some.map((n) => <Notice key={`${keyOf(n)} ${n.date}`} notice={n} />)}</ul>}
       {more}
       {Boolean(removed?.length) && <><h2>{say.removedTitle}</h2><ul class="card rows lines">{removed!.map((n, i) => (
         <li key={i}><span class="grow"><b class="cut" dir="auto">{[say.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}</b><span class="small soft prosaic">{n.reason}</span></span><time class="small faint">{brief(n.at!)}</time></li>
       ))}</ul></>}
     </>
   );
+}
+
+function Notice({ notice }: { notice: PostNotice }) {
+  const title = say.why[notice.why ?? 'COMMENTED'];
+  const dot = notice.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>;
+  if (!notice.date) return <Line of={notice} at={notice.at!} title={title}>{dot}</Line>;
+  return <li><Lazy load={() => import('../gatherings/mentioned.tsx')} what="GatheringNotice" props={{ notice, title }} quiet />{dot}</li>;
 }
 
 /** Line is a post in one row. */

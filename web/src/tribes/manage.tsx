@@ -31,9 +31,12 @@ import { say } from './words.ts';
 interface Props { tribe: Known; renew: () => Promise<void> }
 
 export function TribePart({ part, ...props }: Props & { part: Part }) {
-  const Shown = { about: About, members: Members, chats: Chats, reports: Reports, records: Records, settings: Settings }[part];
+  const Shown = { events: Events, about: About, members: Members, chats: Chats, reports: Reports, records: Records, settings: Settings }[part];
   return <Shown {...props} />;
 }
+
+const Events = ({ tribe }: Props) =>
+  <Lazy load={() => import('../gatherings/lists.tsx')} what="TribeEvents" props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }} />;
 
 const About = ({ tribe }: Props) => <><Front tribe={tribe} />{tribe.rules && <><h3>{t.rules}</h3><Laws rules={tribe.rules} /></>}</>;
 
@@ -44,7 +47,7 @@ function Members({ tribe: { conversation_id } }: Props) {
 
 export const invite = ({ conversation_id, join_rule }: Known) => later(import('../groups/invite.tsx'), (m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
 
-export const askToJoin = ({ conversation_id, question }: Known, renew: () => Promise<void>) => askFor({
+export const askToJoin = ({ conversation_id, question }: Pick<Known, 'conversation_id' | 'question'>, renew: () => Promise<void>) => askFor({
   title: say.askToJoin, says: question || say.askToJoinSays, field: question ? say.yourAnswer : say.fewWords, most: 500, action: t.send, optional: !question,
   done: (text) => post('Groups.AskToJoin', { conversation_id, text }).then(renew),
 });

@@ -12,7 +12,7 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { placeOf } from '../look/menu.tsx';
-import { gist } from '../messages/gist.ts';
+import { gatheringOf, gist } from '../messages/gist.ts';
 import { hostOf } from '../messages/parts.ts';
 import { Poll } from '../messages/poll.tsx';
 import { isPoll } from '../messages/polls.ts';
@@ -123,6 +123,7 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
 }
 
 const gallery = () => import('./gallery.tsx');
+const gathering = () => import('../gatherings/card.tsx');
 
 /** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
 export function Body({ item, whole, sending, inside }: { item: PostItem; whole?: boolean; sending?: Sending; inside?: number }) {
@@ -131,6 +132,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
   const message = { type: 'MessageSent', seq, at, by, body: { content } } as Message;
   const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
+  if (!inside && gatheringOf({ content })) return <div class="to-gather"><Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} /></div>;
   if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
   const host = hostOf(link?.url ?? '');
@@ -152,7 +154,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
 /** ratios are those of the whole gallery, by the number of its pictures. */
 const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
 
-function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
+export function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
   const box = useRef<HTMLParagraphElement>(null);
   const [long, opened] = [useSignal(false), useSignal(whole)];
   useLayoutEffect(() => { long.value = box.current!.scrollHeight > box.current!.clientHeight + 8; }, [children]);

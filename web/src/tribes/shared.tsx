@@ -5,7 +5,8 @@ import { itemsOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
-import { gist } from '../messages/gist.ts';
+import { Lazy } from '../look/lazy.tsx';
+import { gatheringOf, gist } from '../messages/gist.ts';
 import { toPost } from './parts.tsx';
 import { authorOf, usePost } from './post.tsx';
 import { say } from './words.ts';
@@ -15,6 +16,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const ref = itemsOf(item?.content)[0]?.image?.media?.ref;
   const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
   if (!item) return item === null ? <p class="handed soft"><Icon name="lock" /><span class="grow"><b>{say.notForYou}</b><span class="small">{say.notForYouSays}</span></span></p> : null;
+  if (gatheringOf(item)) return <Lazy load={() => import('../gatherings/mentioned.tsx')} what="SharedGathering" props={{ conversation: conversation_id, seq, plain: gist(item) }} quiet />;
   return (
     <a class="handed" href={toPost(item)} tabIndex={-1}>
       <span class="grow">

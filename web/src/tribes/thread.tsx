@@ -7,9 +7,11 @@ import type { CommentItem, ListCommentsRequest, PostItem } from '../api/types.ge
 import { Icon } from '../look/icons.tsx';
 import { placeOf } from '../look/menu.tsx';
 import { trimmed, type Written } from '../messages/marks.ts';
+import { toTribe } from '../route.ts';
 import { pending, post, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { translated } from '../text/refusals.ts';
 import { brief, language, moment, t } from '../text/all.ts';
 import { commentMenu } from './actions.tsx';
@@ -55,7 +57,8 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
   const refusal = useSignal<string | undefined>(undefined); // '': they can comment.
-  const unread = activity.value.some((n) => n.unread && same(n, { conversation_id, seq }));
+  const unread = activity.value.find((n) => n.unread && same(n, { conversation_id, seq }));
+  const opened = useRef(serverNow()).current;
   useLayoutEffect(() => {
     const was = document.activeElement as HTMLElement;
     back.current!.focus();
@@ -66,7 +69,11 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   }, []);
   useEffect(() => { if (item) browsed(conversation_id, seq); }, [Boolean(item)]);
   useEffect(() => (item && thread ? overhear(thread) : undefined), [Boolean(item), thread]);
-  useEffect(() => { if (unread) void activity.does('Comments.MarkSeen', { conversation_id, seq }).catch(() => {}); }, [unread]);
+  useEffect(() => {
+    // A push names only the post. What is told while it is open changes no date under a finger.
+    if (unread?.date && unread.at! < opened && location.hash === toTribe(conversation_id, seq)) location.replace(toTribe(conversation_id, seq, unread.date));
+    if (unread) void activity.does('Comments.MarkSeen', { conversation_id, seq }).catch(() => {});
+  }, [Boolean(unread)]);
   useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) void renew(); });
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (

@@ -3,6 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
+import { useComing } from '../gatherings/coming.ts';
 import { invitations } from '../groups/invitations.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
@@ -45,10 +46,12 @@ async function ask(conversation_id: number): Promise<Known> {
 
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
 const manage = () => import('./manage.tsx');
+const events = () => import('../gatherings/lists.tsx');
 
 export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
   const [{ value: tribe }, renew] = useAsked(() => ask(conversation), (event) =>
     shifts(event, conversation) || (event.conversation === conversation && changes.includes(event.type)) || ['JoinRequestEnded', 'InvitationReceived', 'InvitationEnded'].includes(event.type));
+  const planned = useComing(conversation);
   const d = dialog(conversation);
   const seq = Number(part) || undefined;
   useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
@@ -70,10 +73,15 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                 <Standing tribe={tribe} />
                 {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header><Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} /></> : <>
                   {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
+                  {planned.coming[0] && !hashtag && <div class="unless-aside"><Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet /></div>}
                   <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} banned={tribe.banned} />
                 </>}
               </div>
-              {!at && <div class="aside"><Front tribe={tribe} />{tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}</div>}
+              {!at && <div class="aside">
+                {planned.coming[0] && <Lazy load={events} what="Beside" props={planned} quiet />}
+                <Front tribe={tribe} />
+                {tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}
+              </div>}
             </div>
           </div>
         </Layers>
@@ -95,11 +103,11 @@ function Absent({ conversation, seq, refused }: { conversation: number; seq?: nu
   );
 }
 
-export type Part = 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
+export type Part = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
 
 function partsOf({ role, rights, reports, requests }: Known) {
   const all: [Part | '', IconName, unknown, number?][] = [
-    ['', 'write', true], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
+    ['', 'write', true], ['events', 'event', true], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
     ['reports', 'flag', rights.includes('DELETE_MESSAGES'), reports], ['records', 'clock', rights.includes('SEE_LOG')], ['settings', 'settings', role],
   ];
   return all.filter(([, , shown]) => shown);

@@ -1,6 +1,6 @@
 // The screen of tribes: on the left the person's tribes, or the one that is open; on the right what they have chosen.
 //
-// After #/t come: <id>, <id>/<seq of a post>, <id>/<part>, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
+// After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its gathering>, <id>/<part>, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
 
 import { oneStop } from '../look/arrows.ts';
 import { Face } from '../look/face.tsx';
@@ -16,7 +16,7 @@ import { cards } from './own.ts';
 import { later, TribeFace } from './parts.tsx';
 import { say } from './words.ts';
 
-const lists = { activity: 'bell', favourites: 'star', seen: 'clock' } as const;
+const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
 
 const found = () => later(import('./found.tsx'), (m) => m.found());

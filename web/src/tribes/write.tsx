@@ -72,7 +72,7 @@ async function addPictures(draft: Signal<Draft>, rights: Rights, files: File[]) 
 /** addressOf lets people leave out the beginning of a link. */
 const addressOf = (typed = '') => (!typed.trim() || /^\w+:/.test(typed.trim()) ? typed.trim() : `https://${typed.trim()}`);
 
-const complete = ({ kind, user_ids }: Readers) => kind !== 'CHOSEN' || Boolean(user_ids?.length);
+export const complete = ({ kind, user_ids }: Readers) => kind !== 'CHOSEN' || Boolean(user_ids?.length);
 
 function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; draft: Signal<Draft> }) {
   const conversation_id = d.conversation_id!;
@@ -138,7 +138,7 @@ function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: Offe
 }
 
 /** Audience chooses who sees a post, and says what that means. Who cannot post any more can still keep a post to themselves. */
-function Audience({ conversation: conversation_id, page, readers, set }: { conversation: number; page?: string; readers: Readers; set: (next: Readers) => void }) {
+export function Audience({ conversation: conversation_id, page, readers, set }: { conversation: number; page?: string; readers: Readers; set: (next: Readers) => void }) {
   const [{ value: offered }] = useAsked(async () => (await call('Posts.Audience', { conversation_id })).audiences ?? [], () => false);
   const kind = readers.kind ?? 'MEMBERS';
   const all: AudienceItem[] = offered ?? [{ kind: 'ONLY_ME' }];

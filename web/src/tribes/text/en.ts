@@ -12,7 +12,7 @@ export const en = {
   orByLink: 'To join one, open the link that a member gives you.',
   yours: 'Yours',
   yourPage: 'Your page',
-  lists: { activity: 'Activity', favourites: 'Favourites', seen: 'Seen lately' },
+  lists: { events: 'My events', activity: 'Activity', favourites: 'Favourites', seen: 'Seen lately' },
   needsConnection: 'Posts are shown when the server can be reached.',
 
   // A tribe
@@ -24,7 +24,7 @@ export const en = {
   yourTribes: 'Your tribes',
   otherTribes: 'Your other tribes',
   posts: 'Posts',
-  parts: { chats: 'Chats', members: 'Members', about: 'About', reports: 'Reports', records: 'Joined and left', settings: 'Settings' },
+  parts: { events: 'Events', chats: 'Chats', members: 'Members', about: 'About', reports: 'Reports', records: 'Joined and left', settings: 'Settings' },
   joinedBy: { JOIN_RULE_UNSPECIFIED: '', OPEN: 'anyone can join', BY_REQUEST: 'by request', INVITED: 'by invitation' },
   visibilities: { PUBLIC: 'Public', LISTED: 'Listed', HIDDEN: 'Hidden' },
   visibilitySays: {
@@ -119,6 +119,7 @@ export const en = {
   // Writing
   writeToTribe: 'Write to the tribe',
   writeOnPage: 'Write on your page',
+  newEvent: 'New event',
   newPost: 'New post',
   editPost: 'Edit post',
   postText: 'Text of the post',
@@ -196,8 +197,12 @@ export const en = {
 
   // The person's own lists
   noActivity: 'Nothing new',
-  noActivitySays: 'Here you read who has commented, replied or mentioned you.',
-  why: { WHY_UNSPECIFIED: '', COMMENTED: 'Comments on your post', REPLIED: 'A reply to your comment', MENTIONED: 'You were mentioned' },
+  noActivitySays: 'Here you read who has commented, replied or mentioned you, and what happens to your events.',
+  why: {
+    WHY_UNSPECIFIED: '', COMMENTED: 'Comments on your post', REPLIED: 'A reply to your comment', MENTIONED: 'You were mentioned',
+    SEATED: 'You have a seat now', TURNED_AWAY: 'The organiser has turned you away', RESCHEDULED: 'An event has a new time or place', CALLED_OFF: 'An event was called off',
+    TOMORROW: 'Reminder, a day before', IN_AN_HOUR: 'Reminder, an hour before',
+  },
   markAllRead: 'Mark all as read',
   removedTitle: 'Removed by moderators',
   noFavourites: 'No favourites yet',

@@ -13,7 +13,7 @@ export const ru: Words = {
   orByLink: 'Чтобы вступить в племя, откройте ссылку от его участника.',
   yours: 'Ваше',
   yourPage: 'Ваша страница',
-  lists: { activity: 'Отклики', favourites: 'Избранное', seen: 'Просмотренное' },
+  lists: { events: 'Мои встречи', activity: 'Отклики', favourites: 'Избранное', seen: 'Просмотренное' },
   needsConnection: 'Записи появятся, когда будет связь с сервером.',
 
   // A tribe
@@ -25,7 +25,7 @@ export const ru: Words = {
   yourTribes: 'Ваши племена',
   otherTribes: 'Другие ваши племена',
   posts: 'Записи',
-  parts: { chats: 'Чаты', members: 'Участники', about: 'О племени', reports: 'Жалобы', records: 'Вступления и выходы', settings: 'Настройки' },
+  parts: { events: 'Встречи', chats: 'Чаты', members: 'Участники', about: 'О племени', reports: 'Жалобы', records: 'Вступления и выходы', settings: 'Настройки' },
   joinedBy: { JOIN_RULE_UNSPECIFIED: '', OPEN: 'вход свободный', BY_REQUEST: 'по заявке', INVITED: 'по приглашению' },
   visibilities: { PUBLIC: 'Открытое', LISTED: 'Закрытое', HIDDEN: 'Скрытое' },
   visibilitySays: {
@@ -120,6 +120,7 @@ export const ru: Words = {
   // Writing
   writeToTribe: 'Написать племени',
   writeOnPage: 'Написать на своей странице',
+  newEvent: 'Новая встреча',
   newPost: 'Новая запись',
   editPost: 'Изменить запись',
   postText: 'Текст записи',
@@ -197,8 +198,12 @@ export const ru: Words = {
 
   // The person's own lists
   noActivity: 'Ничего нового',
-  noActivitySays: 'Здесь появятся комментарии, ответы и упоминания.',
-  why: { WHY_UNSPECIFIED: '', COMMENTED: 'Комментарии к вашей записи', REPLIED: 'Ответ на ваш комментарий', MENTIONED: 'Вас упомянули' },
+  noActivitySays: 'Здесь появятся комментарии, ответы, упоминания и новости ваших встреч.',
+  why: {
+    WHY_UNSPECIFIED: '', COMMENTED: 'Комментарии к вашей записи', REPLIED: 'Ответ на ваш комментарий', MENTIONED: 'Вас упомянули',
+    SEATED: 'Вам досталось место', TURNED_AWAY: 'Организатор вам отказал', RESCHEDULED: 'У встречи новое время или место', CALLED_OFF: 'Встреча отменена',
+    TOMORROW: 'Напоминание за день', IN_AN_HOUR: 'Напоминание за час',
+  },
   markAllRead: 'Отметить всё прочитанным',
   removedTitle: 'Удалено модераторами',
   noFavourites: 'В избранном пусто',

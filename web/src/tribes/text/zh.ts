@@ -13,7 +13,7 @@ export const zh: Words = {
   orByLink: '要加入部落，请打开成员发给你的链接。',
   yours: '我的',
   yourPage: '我的主页',
-  lists: { activity: '互动', favourites: '收藏', seen: '浏览记录' },
+  lists: { events: '我的活动', activity: '互动', favourites: '收藏', seen: '浏览记录' },
   needsConnection: '连上服务器后即可显示帖子。',
 
   // A tribe
@@ -25,7 +25,7 @@ export const zh: Words = {
   yourTribes: '你的部落',
   otherTribes: '你的其他部落',
   posts: '帖子',
-  parts: { chats: '群聊', members: '成员', about: '简介', reports: '举报', records: '进出记录', settings: '设置' },
+  parts: { events: '活动', chats: '群聊', members: '成员', about: '简介', reports: '举报', records: '进出记录', settings: '设置' },
   joinedBy: { JOIN_RULE_UNSPECIFIED: '', OPEN: '任何人可加入', BY_REQUEST: '需申请', INVITED: '仅限邀请' },
   visibilities: { PUBLIC: '公开', LISTED: '半公开', HIDDEN: '隐藏' },
   visibilitySays: {
@@ -120,6 +120,7 @@ export const zh: Words = {
   // Writing
   writeToTribe: '给部落写点什么',
   writeOnPage: '在主页上写点什么',
+  newEvent: '新活动',
   newPost: '新帖子',
   editPost: '编辑帖子',
   postText: '帖子正文',
@@ -197,8 +198,12 @@ export const zh: Words = {
 
   // The person's own lists
   noActivity: '暂无互动',
-  noActivitySays: '别人的评论、回复和提及会出现在这里。',
-  why: { WHY_UNSPECIFIED: '', COMMENTED: '你的帖子有新评论', REPLIED: '有人回复了你的评论', MENTIONED: '有人提到了你' },
+  noActivitySays: '别人的评论、回复、提及和你的活动动态会出现在这里。',
+  why: {
+    WHY_UNSPECIFIED: '', COMMENTED: '你的帖子有新评论', REPLIED: '有人回复了你的评论', MENTIONED: '有人提到了你',
+    SEATED: '你已获得名额', TURNED_AWAY: '组织者谢绝了你的报名', RESCHEDULED: '活动的时间或地点有变', CALLED_OFF: '活动已取消',
+    TOMORROW: '提前一天的提醒', IN_AN_HOUR: '提前一小时的提醒',
+  },
   markAllRead: '全部标为已读',
   removedTitle: '被管理员删除的内容',
   noFavourites: '还没有收藏',

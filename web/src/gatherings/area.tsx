@@ -1,0 +1,44 @@
+// The area of a gathering is a cell of the grid, about 1 km across. The point that chooses it, and the reader's own, stay in the browser.
+// It is said in words: without streets a map of one cell shows nothing, and tiles would tell somebody else who looks.
+
+import { useSignal } from '@preact/signals';
+import { latLngToCell } from 'h3-js';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { Point } from '../look/earth.ts';
+import { distance } from '../look/ground.tsx';
+import { position } from '../nearby/locate.ts';
+import { middleOf } from '../nearby/outlines.ts';
+import { km } from '../nearby/spots.ts';
+import { say } from './words.ts';
+
+const resolution = 8;
+
+/** Who is nearer to the middle than so many km may be in the area. */
+const near = 0.6;
+
+export const areaOf = ({ latitude = 0, longitude = 0 }: Point) => latLngToCell(latitude, longitude, resolution);
+
+export const areaHere = async () => areaOf(await position());
+
+function middle(area: string) {
+  const { latitude = 0, longitude = 0 } = middleOf(area);
+  return [latitude.toFixed(3), longitude.toFixed(3)];
+}
+
+export const AreaInWords = ({ area }: { area: string }) => <>{say.around(middle(area).join(', '))}</>;
+
+export function GatheringArea({ area }: { area: string }) {
+  const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
+  useLayoutEffect(() => { if (document.activeElement === document.body) first.current!.focus({ preventScroll: true }); }, []); // The button that showed it has gone.
+  const measure = () => position().then((here) => km(here, middleOf(area))).then((d) => { far.value = d < near ? say.inArea : say.away(distance(d)); }, () => { far.value = say.noFix; });
+  return (
+    <>
+      <p><AreaInWords area={area} /></p>
+      <p class="acts">
+        <a class="further" ref={first} target="_blank" rel="noopener noreferrer" href={`https://www.openstreetmap.org/#map=15/${middle(area).join('/')}`}>{say.openMap}</a>
+        <button class="further" onClick={() => void measure()}>{say.howFar}</button>
+        <span role="status">{far.value}</span>
+      </p>
+    </>
+  );
+}

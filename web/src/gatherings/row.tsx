@@ -1,0 +1,74 @@
+// A date of a gathering in one row, and the parts that larger views share with it.
+
+import { signal } from '@preact/signals';
+import type { GatheringItem } from '../api/types.gen.ts';
+import { onDevice, serverNow } from '../store/time.ts';
+import { format } from '../text/all.ts';
+import { toDate } from './coming.ts';
+import { beginning, day, minute, span } from './times.ts';
+import { say } from './words.ts';
+import './gatherings.css';
+
+let timer = 0;
+const ticks = signal(0, {
+  watched() { timer = self.setInterval(() => { ticks.value++; }, onDevice(minute / 2)); },
+  unwatched() { clearInterval(timer); },
+});
+
+/** now is the server's time. What reads it is drawn again as time passes. */
+export function now() {
+  void ticks.value;
+  return serverNow();
+}
+
+export const isOver = (g: GatheringItem) => g.ends_at! <= now();
+export const isOn = (g: GatheringItem) => !g.cancelled && !isOver(g);
+
+/** isFull is also true while seats are kept for the first who waits: nobody overtakes. */
+export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem) => seats > 0 && (going >= seats || waiting > 0);
+
+export const keyOf = (g: GatheringItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
+
+export const dotted = (...parts: unknown[]) => parts.filter(Boolean).join(' · ');
+
+/** Leaf is a leaf of a calendar. Within the coming week it has the weekday, otherwise the month. The date is written beside it, too. */
+export function Leaf({ of: g, lit, top }: { of: GatheringItem; lit?: boolean; top?: 'weekday' | 'month' }) {
+  const at = g.starts_at!;
+  const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
+  return <span class={`leaf${g.cancelled ? ' off' : lit && !isOver(g) ? ' lit' : ''}`} aria-hidden="true"><span>{format(at, `leaf ${above}`, { [above]: 'short' })}</span><b>{new Date(at).getDate()}</b></span>;
+}
+
+/** room says how many seats are left, if they are limited. */
+export const room = (g: GatheringItem) => (isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '');
+
+/** standing is what matters most to this reader about a date. */
+export function standing(g: GatheringItem): string {
+  const { going = 0, mine: { state, place = 0 } = {} } = g;
+  if (g.cancelled) return say.calledOff;
+  if (isOver(g)) return dotted(say.over, going && say.went(going));
+  if (state === 'WAITING') return dotted(say.full, say.youWait(place));
+  if (state === 'TURNED_AWAY') return say.turnedAway;
+  const own = g.organises ? say.youOrganise : state === 'GOING' ? say.youGo : state === 'MAYBE' && say.youMay;
+  return own ? dotted(own, going && say.going(going)) : dotted(going ? say.going(going) : say.nobodyYet, room(g));
+}
+
+interface Shown {
+  item: GatheringItem;
+  away?: boolean; // It stands among those of other tribes, so it says where it is from.
+  brief?: boolean; // There is room for two lines only.
+  top?: 'weekday';
+}
+
+/** GatheringRow leads to its date. It asks the server nothing, so a list may have many. */
+export function GatheringRow({ item: g, away, brief, top }: Shown) {
+  return (
+    <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>
+      <Leaf of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />
+      <span class="grow">
+        <b class={g.cancelled ? 'cut struck' : 'cut'} dir="auto">{g.title}</b>
+        {brief ? <span class="sr">{beginning(g.starts_at!)}</span> : <span class="small soft">{span(g)}{away && g.tribe && <> · <bdi>{g.tribe}</bdi></>}</span>}
+        <span class={g.cancelled ? 'small wrong' : 'small faint'}>{standing(g)}</span>
+      </span>
+    </a>
+  );
+}

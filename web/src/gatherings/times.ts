@@ -1,0 +1,64 @@
+// When a gathering is, in words. A wall time is what the clocks of a zone show, as in "2027-03-14T19:30". Only the server turns one
+// into a moment, so that one place decides about the hours that clocks skip or show twice.
+
+import { serverNow } from '../store/time.ts';
+import { format, language, within } from '../text/index.ts';
+
+export const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
+
+export const ownZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** knows says whether this browser has a zone. The server's list may be newer. */
+export function knows(zone: string): boolean {
+  try { return Boolean(wall(0, zone)); } catch { return false; }
+}
+
+const walls = new Map<string, Intl.DateTimeFormat>();
+
+export function wall(at: number, timeZone: string): string {
+  if (!walls.has(timeZone)) walls.set(timeZone, new Intl.DateTimeFormat('en', { timeZone, hourCycle: 'h23', year: 'numeric', month: '2-digit', day: '2-digit', hour: '2-digit', minute: '2-digit' }));
+  const p = Object.fromEntries(walls.get(timeZone)!.formatToParts(at).map(({ type, value }) => [type, value]));
+  return `${p.year}-${p.month}-${p.day}T${p.hour}:${p.minute}`;
+}
+
+export interface Walls { starts: string; ends: string }
+
+/** startingAt takes the end along. While a year is half typed there is no length to keep, and the end stays. */
+export function startingAt({ starts, ends }: Walls, next: string): Walls {
+  const read = (time: string) => Date.parse(`${time}Z`);
+  const end = new Date(read(next) + read(ends) - read(starts));
+  return { starts: next, ends: read(ends) > read(starts) && end.getUTCFullYear() <= 9999 ? end.toISOString().slice(0, 16) : ends };
+}
+
+interface Timed { starts_at?: number; ends_at?: number; zone?: string }
+
+/** dayOf has the year if it is more than half a year away. */
+export function dayOf(at: number, timeZone = ownZone()): string {
+  const year = Math.abs(at - serverNow()) > 183 * day ? 'numeric' : undefined;
+  return format(at, `gathering ${timeZone} ${year}`, { timeZone, weekday: 'short', day: 'numeric', month: 'short', year });
+}
+
+const clock = (at: number, timeZone: string) => format(at, `clock ${timeZone}`, { timeZone, hour: '2-digit', minute: '2-digit' });
+
+export const beginning = (at: number, zone = ownZone()) => `${dayOf(at, zone)}, ${clock(at, zone)}`;
+
+/** span is from when until when. Without `dated` the first day goes without saying. */
+export function span({ starts_at = 0, ends_at = 0 }: Timed, zone = ownZone(), dated = true): string {
+  const oneDay = wall(starts_at, zone).slice(0, 10) === wall(ends_at, zone).slice(0, 10);
+  return `${(dated ? beginning : clock)(starts_at, zone)} – ${(oneDay ? clock : beginning)(ends_at, zone)}`;
+}
+
+/** spanThere is the span on the clocks of the gathering, if these show something else than the reader's. */
+export function spanThere(g: Timed, own = ownZone()): string | undefined {
+  const { starts_at = 0, ends_at = 0, zone = 'UTC' } = g;
+  if (!knows(zone) || [starts_at, ends_at].every((at) => wall(at, zone) === wall(at, own))) return undefined;
+  return span(g, zone, wall(starts_at, zone).slice(0, 10) !== wall(starts_at, own).slice(0, 10));
+}
+
+export function zoneName(timeZone = 'UTC', at = serverNow()): string {
+  if (timeZone === 'UTC' || !knows(timeZone)) return timeZone;
+  return new Intl.DateTimeFormat(language.value, { timeZone, timeZoneName: 'longGeneric' }).formatToParts(at).find((p) => p.type === 'timeZoneName')!.value;
+}
+
+/** until says in how long: in 13 hours. */
+export const until = (ms: number) => (ms < hour - minute ? new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute') : within(ms / 1000));
