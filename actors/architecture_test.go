@@ -40,8 +40,9 @@ var imports = map[string]string{
 	"actors/entity/entitytest":    "actors/entity actors/pb", // Only for tests: no package may import it.
 	"actors/conversation":         "actors/entity actors/pb",
 	"actors/user":                 "actors/entity actors/pb",
+	"actors/wording":              "actors/entity",
 	"actors/feature":              "actors/feature/ actors/entity",
-	"actors/feature/":             "actors/conversation actors/user actors/entity actors/pb geo", // no other feature
+	"actors/feature/":             "actors/conversation actors/user actors/wording actors/entity actors/pb geo", // no other feature
 	"actors/host":                 "actors/entity",
 	"actors/sim":                  "actors/entity actors/host actors/pb storage archive",
 	"storage":                     "actors/entity",
@@ -78,7 +79,7 @@ var imports = map[string]string{
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/feature", "actors/feature/", "servers"}
+var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/wording", "actors/feature", "actors/feature/", "servers"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.
@@ -90,7 +91,7 @@ var clock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Ne
 
 // stateless lists the pure layers that keep no state between two Steps except in rows. A
 // variable there would be shared by all entities and would not be stored.
-var stateless = []string{"actors/conversation", "actors/user", "actors/feature", "actors/feature/", "servers"}
+var stateless = []string{"actors/conversation", "actors/user", "actors/wording", "actors/feature", "actors/feature/", "servers"}
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.

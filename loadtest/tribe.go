@@ -38,7 +38,7 @@ func Tribe(ctx context.Context, p Plan, version string) (*Report, error) {
 	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) error {
 		report.Tribe = &TribeReport{}
 		t := &tribe{inProcess: server}
-		for _, part := range []func(context.Context, *TribeReport) error{t.found, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude} {
+		for _, part := range []func(context.Context, *TribeReport) error{t.found, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude, t.feed} {
 			if err := part(ctx, report.Tribe); err != nil {
 				return err
 			}
@@ -87,9 +87,12 @@ func (t *tribe) say(ctx context.Context, what string, to uint64, n int, done fun
 }
 
 func (t *tribe) send(member int, to uint64) error {
-	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("x", t.plan.Size)}}}
-	_, err := t.call(member, &pb.SendRequest{ConversationId: to, Content: text})
+	_, err := t.call(member, &pb.SendRequest{ConversationId: to, Content: t.text()})
 	return err
+}
+
+func (t *tribe) text() *pb.Content {
+	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("x", t.plan.Size)}}}
 }
 
 // open publishes a post and opens its thread.

@@ -19,6 +19,11 @@ type TribeReport struct {
 	PostsPage    PageReport `json:"page_of_posts"`
 	CommentsPage PageReport `json:"page_of_comments"`
 
+	// The feed of somebody in feedPlaces places.
+	FeedPage  PageReport `json:"first_page_of_feed"`
+	LaterPage PageReport `json:"later_page_of_feed"` // when all places have newer posts
+	FoundPage PageReport `json:"page_of_discovery"`
+
 	// From the call until the person's session has lost the thread.
 	BanMs   float64 `json:"ban_ms"`
 	LeaveMs float64 `json:"leave_ms"`
@@ -31,7 +36,7 @@ type SendingReport struct {
 	CPUPerReceiver float64 `json:"server_cpu_us_per_receiver"`
 }
 
-// A PageReport is about first pages of posts or of comments.
+// A PageReport is about pages of a list.
 type PageReport struct {
 	Items int     `json:"items"`
 	CPU   float64 `json:"server_cpu_us"`
@@ -54,5 +59,8 @@ func (r *TribeReport) rows(row func(name, format string, args ...any)) {
 	row("frames for each reader", "%d to %d: %.2f a second at most (goal: 1)", r.FewestFrames, r.MostFrames, float64(r.MostFrames)/r.Seconds)
 	page("page of posts", r.PostsPage)
 	page("page of comments", r.CommentsPage)
+	page("feed of 300 places", r.FeedPage)
+	page("a later page of it", r.LaterPage)
+	page("page of discovery", r.FoundPage)
 	row("out of the thread after", "%.0f ms (banned), %.0f ms (left), %.0f ms (blocked) (goal: 1000)", r.BanMs, r.LeaveMs, r.BlockMs)
 }

@@ -21,6 +21,8 @@ var (
 	Bans       = entity.TableBy[pb.BanKey]()
 	Attributes = entity.TableBy[pb.MemberAttributesKey]()
 
+	Tribes = entity.OneRow[pb.Tribe]() // The feature tribes writes it.
+
 	Hidden       = entity.TableBy[pb.HiddenKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )

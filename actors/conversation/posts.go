@@ -24,6 +24,7 @@ var (
 	Reactions      = entity.TableBy[pb.ReactionKey]()
 	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
 	Gatherings     = entity.TableBy[pb.GatheringKey]()
+	OpenGatherings = entity.TableBy[pb.OpenGatheringKey]()
 )
 
 // HasPosts reports whether the messages of a conversation are posts.
@@ -186,6 +187,18 @@ func (r *Reader) Reads(e *entity.Event) bool {
 	return may && (kind == 0 || r.shownBy(e.By, kind))
 }
 
+// Among returns those of some events that the person may read. It asks all authors at once, so a command runs only twice.
+func (r *Reader) Among(events []*entity.Event) []*entity.Event {
+	var asks []*pb.PostShownRequest
+	for _, e := range events {
+		if kind, may := r.admits(e); may && kind != 0 {
+			asks = append(asks, &pb.PostShownRequest{Author: e.By, Reader: r.who.User, Kind: kind})
+		}
+	}
+	entity.AskAll[*pb.PostShownResponse](r.v, asks)
+	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.Reads(e) })
+}
+
 // admits is the part of Reads that the conversation knows itself. Unless kind is 0, the author must agree, too.
 func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	sent, ok := e.Body.(*pb.MessageSent)
@@ -307,4 +320,21 @@ func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool)
 	}
 	own, _ := Reactions.Get(v, pb.ReactionKey{Seq: seq, Member: m.GetNumber()})
 	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
+}
+
+// HidesViews reports whether the caller, who is a member, is left out of the counts of views. With one subscriber a count is a read
+// receipt, and a least number of subscribers would not help: an owner can add accounts of their own.
+func HidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
+	if marker, _ := Markers.Get(tx, pb.MarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
+		return true, nil
+	}
+	if me.AddedBy == 0 {
+		return false, nil
+	}
+	adder := Name(tx, me.AddedBy)
+	if adder == "" {
+		return false, nil // They were erased.
+	}
+	blocked, err := entity.Ask[*pb.AvoidsResponse](tx, &pb.AvoidsRequest{UserId: adder})
+	return blocked.GetYes(), err
 }

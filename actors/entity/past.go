@@ -33,6 +33,34 @@ func (tx *Tx) notePast() {
 // Happened returns the time of an event, which is never later than now.
 func (v *View) Happened(e *Event) time.Time { return time.UnixMilli(v.happened(e.Seq, e.At)) }
 
+// skimmedByTime is how many messages LastUntil reads in a row before it searches by halves, which takes about as long.
+const skimmedByTime = 128
+
+// LastUntil returns the last message before a seq that has happened up to a time, and when it has; 0: there is none. Times are
+// Unix milliseconds. It decodes no message.
+func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
+	head := v.Head()
+	if at = v.happened(head.Seq, head.At); head.Message == head.Seq && head.Seq < before && at <= until {
+		return head.Seq, at
+	}
+	left := skimmedByTime
+	look := func(row loggedRow, h header) bool {
+		if at = v.happened(row.seq, h.at); at <= until {
+			seq = row.seq
+		}
+		left--
+		return seq == 0 && left > 0
+	}
+	if v.messagesBefore(min(before, head.Message+1), look); seq == 0 && left == 0 {
+		left = skimmedByTime
+		v.messagesBefore(min(before, v.FirstSince(until+1)), look)
+	}
+	if seq == 0 {
+		return 0, 0
+	}
+	return seq, at
+}
+
 func (v *View) happened(seq uint64, at int64) int64 {
 	now := v.now.UnixMilli()
 	if at <= now {

@@ -14,7 +14,9 @@ import (
 	"kith/actors/feature/devices"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
+	"kith/actors/feature/discovery"
 	"kith/actors/feature/encounters"
+	"kith/actors/feature/feed"
 	"kith/actors/feature/files"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/gatherings"
@@ -75,6 +77,8 @@ var All = []entity.Feature{
 	gatherings.Feature,
 	browsing.Feature,
 	search.Feature,
+	feed.Feature,
+	discovery.Feature,
 	presence.Feature,
 	profiles.Feature,
 	marks.Feature,

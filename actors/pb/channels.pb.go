@@ -27,7 +27,7 @@ type CreateChannelRequest struct {
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
-	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Anybody who knows the id of the channel may subscribe.
+	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Anybody may subscribe, and can find it (see Discovery) if its owner is an adult.
 	Signatures    bool                   `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"` // Posts show who wrote them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -39,8 +39,10 @@ type PostItem struct {
 	CommentsClosed bool                   `protobuf:"varint,13,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
 	PageOf         string                 `protobuf:"bytes,14,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // User id of the owner, if it is on the page of a person.
 	Tribe          string                 `protobuf:"bytes,15,opt,name=tribe,proto3" json:"tribe,omitempty"`                 // Name of the tribe, if it is in one.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %.
+	Views         uint32 `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PostItem) Reset() {
@@ -176,6 +178,13 @@ func (x *PostItem) GetTribe() string {
 		return x.Tribe
 	}
 	return ""
+}
+
+func (x *PostItem) GetViews() uint32 {
+	if x != nil {
+		return x.Views
+	}
+	return 0
 }
 
 type ListPostsRequest struct {
@@ -719,6 +728,174 @@ func (*ChangePostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{10}
 }
 
+type ViewPostsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // At most 20. Those of posts that the caller may not read are ignored.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ViewPostsRequest) Reset() {
+	*x = ViewPostsRequest{}
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewPostsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewPostsRequest) ProtoMessage() {}
+
+func (x *ViewPostsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewPostsRequest.ProtoReflect.Descriptor instead.
+func (*ViewPostsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ViewPostsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ViewPostsRequest) GetSeqs() []uint64 {
+	if x != nil {
+		return x.Seqs
+	}
+	return nil
+}
+
+type ViewPostsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViewPostsResponse) Reset() {
+	*x = ViewPostsResponse{}
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewPostsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewPostsResponse) ProtoMessage() {}
+
+func (x *ViewPostsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewPostsResponse.ProtoReflect.Descriptor instead.
+func (*ViewPostsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{12}
+}
+
+type PostViewerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PostViewerRequest) Reset() {
+	*x = PostViewerRequest{}
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PostViewerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PostViewerRequest) ProtoMessage() {}
+
+func (x *PostViewerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PostViewerRequest.ProtoReflect.Descriptor instead.
+func (*PostViewerRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{13}
+}
+
+type PostViewerResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Mark          []byte                 `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"` // Empty: they are not counted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PostViewerResponse) Reset() {
+	*x = PostViewerResponse{}
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PostViewerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PostViewerResponse) ProtoMessage() {}
+
+func (x *PostViewerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PostViewerResponse.ProtoReflect.Descriptor instead.
+func (*PostViewerResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *PostViewerResponse) GetMark() []byte {
+	if x != nil {
+		return x.Mark
+	}
+	return nil
+}
+
 type PostStandingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -730,7 +907,7 @@ type PostStandingRequest struct {
 
 func (x *PostStandingRequest) Reset() {
 	*x = PostStandingRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +919,7 @@ func (x *PostStandingRequest) String() string {
 func (*PostStandingRequest) ProtoMessage() {}
 
 func (x *PostStandingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[11]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +932,7 @@ func (x *PostStandingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStandingRequest.ProtoReflect.Descriptor instead.
 func (*PostStandingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PostStandingRequest) GetConversationId() uint64 {
@@ -796,7 +973,7 @@ type PostStandingResponse struct {
 
 func (x *PostStandingResponse) Reset() {
 	*x = PostStandingResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +985,7 @@ func (x *PostStandingResponse) String() string {
 func (*PostStandingResponse) ProtoMessage() {}
 
 func (x *PostStandingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[12]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +998,7 @@ func (x *PostStandingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStandingResponse.ProtoReflect.Descriptor instead.
 func (*PostStandingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PostStandingResponse) GetReads() bool {
@@ -898,7 +1075,7 @@ type PostShownRequest struct {
 
 func (x *PostShownRequest) Reset() {
 	*x = PostShownRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1087,7 @@ func (x *PostShownRequest) String() string {
 func (*PostShownRequest) ProtoMessage() {}
 
 func (x *PostShownRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[13]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1100,7 @@ func (x *PostShownRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostShownRequest.ProtoReflect.Descriptor instead.
 func (*PostShownRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PostShownRequest) GetAuthor() string {
@@ -956,7 +1133,7 @@ type PostShownResponse struct {
 
 func (x *PostShownResponse) Reset() {
 	*x = PostShownResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1145,7 @@ func (x *PostShownResponse) String() string {
 func (*PostShownResponse) ProtoMessage() {}
 
 func (x *PostShownResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[14]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1158,7 @@ func (x *PostShownResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostShownResponse.ProtoReflect.Descriptor instead.
 func (*PostShownResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PostShownResponse) GetYes() bool {
@@ -999,7 +1176,7 @@ type CircleRequest struct {
 
 func (x *CircleRequest) Reset() {
 	*x = CircleRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1188,7 @@ func (x *CircleRequest) String() string {
 func (*CircleRequest) ProtoMessage() {}
 
 func (x *CircleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1201,7 @@ func (x *CircleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CircleRequest.ProtoReflect.Descriptor instead.
 func (*CircleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{19}
 }
 
 type CircleResponse struct {
@@ -1037,7 +1214,7 @@ type CircleResponse struct {
 
 func (x *CircleResponse) Reset() {
 	*x = CircleResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1226,7 @@ func (x *CircleResponse) String() string {
 func (*CircleResponse) ProtoMessage() {}
 
 func (x *CircleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1239,7 @@ func (x *CircleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CircleResponse.ProtoReflect.Descriptor instead.
 func (*CircleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CircleResponse) GetFriends() uint32 {
@@ -1089,7 +1266,7 @@ type FollowingRequest struct {
 
 func (x *FollowingRequest) Reset() {
 	*x = FollowingRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1278,7 @@ func (x *FollowingRequest) String() string {
 func (*FollowingRequest) ProtoMessage() {}
 
 func (x *FollowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1291,7 @@ func (x *FollowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowingRequest.ProtoReflect.Descriptor instead.
 func (*FollowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FollowingRequest) GetOwner() string {
@@ -1141,7 +1318,7 @@ type FollowingResponse struct {
 
 func (x *FollowingResponse) Reset() {
 	*x = FollowingResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1330,7 @@ func (x *FollowingResponse) String() string {
 func (*FollowingResponse) ProtoMessage() {}
 
 func (x *FollowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1343,7 @@ func (x *FollowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowingResponse.ProtoReflect.Descriptor instead.
 func (*FollowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FollowingResponse) GetYes() bool {
@@ -1193,7 +1370,7 @@ type UntagPageRequest struct {
 
 func (x *UntagPageRequest) Reset() {
 	*x = UntagPageRequest{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1382,7 @@ func (x *UntagPageRequest) String() string {
 func (*UntagPageRequest) ProtoMessage() {}
 
 func (x *UntagPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1395,7 @@ func (x *UntagPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UntagPageRequest.ProtoReflect.Descriptor instead.
 func (*UntagPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UntagPageRequest) GetFrom() uint64 {
@@ -1243,7 +1420,7 @@ type UntagPageResponse struct {
 
 func (x *UntagPageResponse) Reset() {
 	*x = UntagPageResponse{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1432,7 @@ func (x *UntagPageResponse) String() string {
 func (*UntagPageResponse) ProtoMessage() {}
 
 func (x *UntagPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1445,7 @@ func (x *UntagPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UntagPageResponse.ProtoReflect.Descriptor instead.
 func (*UntagPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{24}
 }
 
 // PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
@@ -1282,7 +1459,7 @@ type PostChanged struct {
 
 func (x *PostChanged) Reset() {
 	*x = PostChanged{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1294,7 +1471,7 @@ func (x *PostChanged) String() string {
 func (*PostChanged) ProtoMessage() {}
 
 func (x *PostChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[21]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1307,7 +1484,7 @@ func (x *PostChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostChanged.ProtoReflect.Descriptor instead.
 func (*PostChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PostChanged) GetSeq() uint64 {
@@ -1330,7 +1507,7 @@ type PostSettings struct {
 
 func (x *PostSettings) Reset() {
 	*x = PostSettings{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1519,7 @@ func (x *PostSettings) String() string {
 func (*PostSettings) ProtoMessage() {}
 
 func (x *PostSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[22]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1532,7 @@ func (x *PostSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostSettings.ProtoReflect.Descriptor instead.
 func (*PostSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PostSettings) GetKind() Readers_Kind {
@@ -1396,7 +1573,7 @@ type PostTags struct {
 
 func (x *PostTags) Reset() {
 	*x = PostTags{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1585,7 @@ func (x *PostTags) String() string {
 func (*PostTags) ProtoMessage() {}
 
 func (x *PostTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[23]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1598,7 @@ func (x *PostTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostTags.ProtoReflect.Descriptor instead.
 func (*PostTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PostTags) GetTags() []uint64 {
@@ -1440,7 +1617,7 @@ type TaggedPost struct {
 
 func (x *TaggedPost) Reset() {
 	*x = TaggedPost{}
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[24]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1629,7 @@ func (x *TaggedPost) String() string {
 func (*TaggedPost) ProtoMessage() {}
 
 func (x *TaggedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_posts_posts_proto_msgTypes[24]
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,14 +1642,59 @@ func (x *TaggedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaggedPost.ProtoReflect.Descriptor instead.
 func (*TaggedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{28}
+}
+
+// PostViewers counts the readers of a post without naming them.
+type PostViewers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Least         []uint32               `protobuf:"fixed32,1,rep,packed,name=least,proto3" json:"least,omitempty"` // The smallest keyed hashes of this post and a reader, sorted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PostViewers) Reset() {
+	*x = PostViewers{}
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PostViewers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PostViewers) ProtoMessage() {}
+
+func (x *PostViewers) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_posts_posts_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PostViewers.ProtoReflect.Descriptor instead.
+func (*PostViewers) Descriptor() ([]byte, []int) {
+	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PostViewers) GetLeast() []uint32 {
+	if x != nil {
+		return x.Least
+	}
+	return nil
 }
 
 var File_actors_feature_posts_posts_proto protoreflect.FileDescriptor
 
 const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xcb\x03\n" +
+	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe1\x03\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -1489,7 +1711,8 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x06latest\x18\f \x03(\v2\x14.kith.v1.CommentItemR\x06latest\x12'\n" +
 	"\x0fcomments_closed\x18\r \x01(\bR\x0ecommentsClosed\x12\x17\n" +
 	"\apage_of\x18\x0e \x01(\tR\x06pageOf\x12\x14\n" +
-	"\x05tribe\x18\x0f \x01(\tR\x05tribe\"\x83\x01\n" +
+	"\x05tribe\x18\x0f \x01(\tR\x05tribe\x12\x14\n" +
+	"\x05views\x18\x10 \x01(\rR\x05views\"\x83\x01\n" +
 	"\x10ListPostsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -1523,7 +1746,14 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\areaders\x18\x04 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12,\n" +
 	"\x0fcomments_closed\x18\x05 \x01(\bH\x00R\x0ecommentsClosed\x88\x01\x01B\x12\n" +
 	"\x10_comments_closed\"\x14\n" +
-	"\x12ChangePostResponse\"i\n" +
+	"\x12ChangePostResponse\"O\n" +
+	"\x10ViewPostsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x13\n" +
+	"\x11ViewPostsResponse\"\x13\n" +
+	"\x11PostViewerRequest\"(\n" +
+	"\x12PostViewerResponse\x12\x12\n" +
+	"\x04mark\x18\x01 \x01(\fR\x04mark\"i\n" +
 	"\x13PostStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
@@ -1568,13 +1798,17 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +
-	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x022\x9a\a\n" +
+	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x02\"R\n" +
+	"\vPostViewers\x12\x14\n" +
+	"\x05least\x18\x01 \x03(\aR\x05least:-\x9a\xb5\x18)\b\xcc\x03\x1a\x1bto count the views of posts0\x03@\x01J\x01\x01X\x022\xc9\b\n" +
 	"\x05Posts\x12[\n" +
 	"\x04List\x12\x19.kith.v1.ListPostsRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\bOfPerson\x12\x1d.kith.v1.PostsOfPersonRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12V\n" +
 	"\x03Get\x12\x17.kith.v1.GetPostRequest\x1a\x18.kith.v1.GetPostResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12e\n" +
 	"\bAudience\x12\x1c.kith.v1.PostAudienceRequest\x1a\x1d.kith.v1.PostAudienceResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
-	"\x06Change\x12\x1a.kith.v1.ChangePostRequest\x1a\x1b.kith.v1.ChangePostResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12g\n" +
+	"\x06Change\x12\x1a.kith.v1.ChangePostRequest\x1a\x1b.kith.v1.ChangePostResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12[\n" +
+	"\x04View\x12\x19.kith.v1.ViewPostsRequest\x1a\x1a.kith.v1.ViewPostsResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x12P\n" +
+	"\x06Viewer\x12\x1a.kith.v1.PostViewerRequest\x1a\x1b.kith.v1.PostViewerResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12g\n" +
 	"\bStanding\x12\x1c.kith.v1.PostStandingRequest\x1a\x1d.kith.v1.PostStandingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x05Shown\x12\x19.kith.v1.PostShownRequest\x1a\x1a.kith.v1.PostShownResponse\"\x15\x8a\xb5\x18\x0e\b\x01\x12\x06author(\x01@\x01\x90\x02\x01\x12H\n" +
 	"\x06Circle\x12\x16.kith.v1.CircleRequest\x1a\x17.kith.v1.CircleResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
@@ -1593,7 +1827,7 @@ func file_actors_feature_posts_posts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_posts_posts_proto_rawDescData
 }
 
-var file_actors_feature_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_actors_feature_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_posts_posts_proto_goTypes = []any{
 	(*PostItem)(nil),             // 0: kith.v1.PostItem
 	(*ListPostsRequest)(nil),     // 1: kith.v1.ListPostsRequest
@@ -1606,62 +1840,71 @@ var file_actors_feature_posts_posts_proto_goTypes = []any{
 	(*AudienceItem)(nil),         // 8: kith.v1.AudienceItem
 	(*ChangePostRequest)(nil),    // 9: kith.v1.ChangePostRequest
 	(*ChangePostResponse)(nil),   // 10: kith.v1.ChangePostResponse
-	(*PostStandingRequest)(nil),  // 11: kith.v1.PostStandingRequest
-	(*PostStandingResponse)(nil), // 12: kith.v1.PostStandingResponse
-	(*PostShownRequest)(nil),     // 13: kith.v1.PostShownRequest
-	(*PostShownResponse)(nil),    // 14: kith.v1.PostShownResponse
-	(*CircleRequest)(nil),        // 15: kith.v1.CircleRequest
-	(*CircleResponse)(nil),       // 16: kith.v1.CircleResponse
-	(*FollowingRequest)(nil),     // 17: kith.v1.FollowingRequest
-	(*FollowingResponse)(nil),    // 18: kith.v1.FollowingResponse
-	(*UntagPageRequest)(nil),     // 19: kith.v1.UntagPageRequest
-	(*UntagPageResponse)(nil),    // 20: kith.v1.UntagPageResponse
-	(*PostChanged)(nil),          // 21: kith.v1.PostChanged
-	(*PostSettings)(nil),         // 22: kith.v1.PostSettings
-	(*PostTags)(nil),             // 23: kith.v1.PostTags
-	(*TaggedPost)(nil),           // 24: kith.v1.TaggedPost
-	(Role)(0),                    // 25: kith.v1.Role
-	(*Content)(nil),              // 26: kith.v1.Content
-	(*Readers)(nil),              // 27: kith.v1.Readers
-	(*CommentItem)(nil),          // 28: kith.v1.CommentItem
-	(Readers_Kind)(0),            // 29: kith.v1.Readers.Kind
-	(Right_Kind)(0),              // 30: kith.v1.Right.Kind
+	(*ViewPostsRequest)(nil),     // 11: kith.v1.ViewPostsRequest
+	(*ViewPostsResponse)(nil),    // 12: kith.v1.ViewPostsResponse
+	(*PostViewerRequest)(nil),    // 13: kith.v1.PostViewerRequest
+	(*PostViewerResponse)(nil),   // 14: kith.v1.PostViewerResponse
+	(*PostStandingRequest)(nil),  // 15: kith.v1.PostStandingRequest
+	(*PostStandingResponse)(nil), // 16: kith.v1.PostStandingResponse
+	(*PostShownRequest)(nil),     // 17: kith.v1.PostShownRequest
+	(*PostShownResponse)(nil),    // 18: kith.v1.PostShownResponse
+	(*CircleRequest)(nil),        // 19: kith.v1.CircleRequest
+	(*CircleResponse)(nil),       // 20: kith.v1.CircleResponse
+	(*FollowingRequest)(nil),     // 21: kith.v1.FollowingRequest
+	(*FollowingResponse)(nil),    // 22: kith.v1.FollowingResponse
+	(*UntagPageRequest)(nil),     // 23: kith.v1.UntagPageRequest
+	(*UntagPageResponse)(nil),    // 24: kith.v1.UntagPageResponse
+	(*PostChanged)(nil),          // 25: kith.v1.PostChanged
+	(*PostSettings)(nil),         // 26: kith.v1.PostSettings
+	(*PostTags)(nil),             // 27: kith.v1.PostTags
+	(*TaggedPost)(nil),           // 28: kith.v1.TaggedPost
+	(*PostViewers)(nil),          // 29: kith.v1.PostViewers
+	(Role)(0),                    // 30: kith.v1.Role
+	(*Content)(nil),              // 31: kith.v1.Content
+	(*Readers)(nil),              // 32: kith.v1.Readers
+	(*CommentItem)(nil),          // 33: kith.v1.CommentItem
+	(Readers_Kind)(0),            // 34: kith.v1.Readers.Kind
+	(Right_Kind)(0),              // 35: kith.v1.Right.Kind
 }
 var file_actors_feature_posts_posts_proto_depIdxs = []int32{
-	25, // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
-	26, // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
-	27, // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
-	28, // 3: kith.v1.PostItem.latest:type_name -> kith.v1.CommentItem
+	30, // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
+	31, // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
+	32, // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
+	33, // 3: kith.v1.PostItem.latest:type_name -> kith.v1.CommentItem
 	0,  // 4: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
 	0,  // 5: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
 	8,  // 6: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
-	29, // 7: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
-	27, // 8: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
-	30, // 9: kith.v1.PostStandingResponse.rights:type_name -> kith.v1.Right.Kind
-	29, // 10: kith.v1.PostShownRequest.kind:type_name -> kith.v1.Readers.Kind
-	29, // 11: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
+	34, // 7: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
+	32, // 8: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
+	35, // 9: kith.v1.PostStandingResponse.rights:type_name -> kith.v1.Right.Kind
+	34, // 10: kith.v1.PostShownRequest.kind:type_name -> kith.v1.Readers.Kind
+	34, // 11: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
 	1,  // 12: kith.v1.Posts.List:input_type -> kith.v1.ListPostsRequest
 	2,  // 13: kith.v1.Posts.OfPerson:input_type -> kith.v1.PostsOfPersonRequest
 	4,  // 14: kith.v1.Posts.Get:input_type -> kith.v1.GetPostRequest
 	6,  // 15: kith.v1.Posts.Audience:input_type -> kith.v1.PostAudienceRequest
 	9,  // 16: kith.v1.Posts.Change:input_type -> kith.v1.ChangePostRequest
-	11, // 17: kith.v1.Posts.Standing:input_type -> kith.v1.PostStandingRequest
-	13, // 18: kith.v1.Posts.Shown:input_type -> kith.v1.PostShownRequest
-	15, // 19: kith.v1.Posts.Circle:input_type -> kith.v1.CircleRequest
-	17, // 20: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
-	19, // 21: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
-	3,  // 22: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
-	3,  // 23: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
-	5,  // 24: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
-	7,  // 25: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
-	10, // 26: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
-	12, // 27: kith.v1.Posts.Standing:output_type -> kith.v1.PostStandingResponse
-	14, // 28: kith.v1.Posts.Shown:output_type -> kith.v1.PostShownResponse
-	16, // 29: kith.v1.Posts.Circle:output_type -> kith.v1.CircleResponse
-	18, // 30: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
-	20, // 31: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
-	22, // [22:32] is the sub-list for method output_type
-	12, // [12:22] is the sub-list for method input_type
+	11, // 17: kith.v1.Posts.View:input_type -> kith.v1.ViewPostsRequest
+	13, // 18: kith.v1.Posts.Viewer:input_type -> kith.v1.PostViewerRequest
+	15, // 19: kith.v1.Posts.Standing:input_type -> kith.v1.PostStandingRequest
+	17, // 20: kith.v1.Posts.Shown:input_type -> kith.v1.PostShownRequest
+	19, // 21: kith.v1.Posts.Circle:input_type -> kith.v1.CircleRequest
+	21, // 22: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
+	23, // 23: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
+	3,  // 24: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
+	3,  // 25: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
+	5,  // 26: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
+	7,  // 27: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
+	10, // 28: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
+	12, // 29: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
+	14, // 30: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
+	16, // 31: kith.v1.Posts.Standing:output_type -> kith.v1.PostStandingResponse
+	18, // 32: kith.v1.Posts.Shown:output_type -> kith.v1.PostShownResponse
+	20, // 33: kith.v1.Posts.Circle:output_type -> kith.v1.CircleResponse
+	22, // 34: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
+	24, // 35: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
+	24, // [24:36] is the sub-list for method output_type
+	12, // [12:24] is the sub-list for method input_type
 	12, // [12:12] is the sub-list for extension type_name
 	12, // [12:12] is the sub-list for extension extendee
 	0,  // [0:12] is the sub-list for field type_name
@@ -1683,7 +1926,7 @@ func file_actors_feature_posts_posts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_posts_posts_proto_rawDesc), len(file_actors_feature_posts_posts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -66,3 +66,22 @@ func (TaggedPostKey) TakeFrom(b Key) (k TaggedPostKey, rest Key) {
 func TaggedPostByTag(tag uint64) Prefix[TaggedPostKey] {
 	return Prefix[TaggedPostKey](Key(nil).U64(tag))
 }
+
+// PostViewersKey is the key of a row of PostViewers.
+type PostViewersKey struct {
+	Seq uint64
+}
+
+// Row says which rows have such keys.
+func (PostViewersKey) Row() *PostViewers { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k PostViewersKey) AppendTo(b Key) Key {
+	return b.U64(k.Seq)
+}
+
+// TakeFrom splits off a leading key.
+func (PostViewersKey) TakeFrom(b Key) (k PostViewersKey, rest Key) {
+	k.Seq, b = b.TakeU64()
+	return k, b
+}

@@ -67,7 +67,7 @@ func (d *driver) next() *entity.Call {
 		{120, d.cross}, {4, d.greet}, {200, d.relabel},
 		{100, d.stroll}, {50, d.settleDown}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
 		{150, d.host}, {50, d.police}, {120, d.knock}, {80, d.setOut}, {1, d.walkOn},
-		{80, d.found}, {50, d.publish}, {40, d.quarrel}, {100, d.rule}, {15, d.judge}, {150, d.subscribe},
+		{80, d.found}, {50, d.publish}, {40, d.quarrel}, {100, d.rule}, {15, d.judge}, {150, d.subscribe}, {300, d.discover},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()

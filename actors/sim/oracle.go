@@ -384,6 +384,10 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongMet(c, reply)
 	case *pb.AroundPlacesResponse:
 		problem = o.wrongPlaces(c, reply)
+	case *pb.ListFeedResponse:
+		problem = o.wrongFed(c, reply.Posts)
+	case *pb.DiscoverResponse:
+		problem = o.wrongFound(c, reply.Found)
 	case *pb.LiveNowResponse:
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
 	case *pb.GetPeopleResponse:

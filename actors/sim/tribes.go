@@ -242,7 +242,9 @@ func (d *driver) compareTribes() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
 		for _, user := range people {
-			d.compareOwnTribes(all, entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)})
+			me := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)}
+			d.compareOwnTribes(all, me)
+			d.browse(me)
 		}
 	}
 }

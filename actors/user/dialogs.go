@@ -8,8 +8,11 @@ import (
 // Dialogs has a user's rows about their conversations. Only the feature dialogs writes them.
 var Dialogs = entity.TableBy[pb.DialogKey]()
 
-// Tribes has the tribes that the user is in. Only the feature tribes writes them.
-var Tribes = entity.TableBy[pb.OwnTribeKey]()
+// The places with posts that the user is in. Only the features tribes and pages write them.
+var (
+	Tribes   = entity.TableBy[pb.OwnTribeKey]()
+	Followed = entity.TableBy[pb.FollowedKey]()
+)
 
 // PostNotices has the posts at which somebody has answered or mentioned the user. Only the feature comments writes them.
 var PostNotices = entity.TableBy[pb.PostNoticeKey]()

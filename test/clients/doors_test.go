@@ -193,6 +193,8 @@ var trials = []trial{
 	{"Gatherings.TurnAway", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Gatherings.CheckIn", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Gatherings.Download", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Posts.View", of(object{"seqs": []uint64{3}}), "ok ok ok ok ok"},
+	{"Discovery.Dismiss", of(nil), "denied denied denied denied denied"}, // Nobody has chosen recommendations.
 	{"Posts.Audience", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Comments.Open", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.List", about("edit", nil), "not_found not_found not_found not_found not_found"},

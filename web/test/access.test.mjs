@@ -106,7 +106,7 @@ async function busyDay(world, ann) {
   const { conversation_id: tribe } = await ann.call('Tribes.Create', { request_id: 't', name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' });
   const posted = await ann.says(tribe, 'Who comes along?');
   await ann.says((await ann.call('Comments.Open', { conversation_id: tribe, seq: posted })).conversation_id, 'I do');
-  const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen'];
+  const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen', '#/t/discover', '#/t/recommended'];
   const settings = ['', '/profile', '/notifications', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
   return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...tribes, ...settings.map((s) => `#/settings${s}`)];
 }

@@ -73,6 +73,14 @@ async function withTribes(ann, all) {
   await ann.call('Favourites.Set', { conversation_id, seq, on: true, folder: 'Trips' });
   await priya.call('Messages.Send', { conversation_id: (await priya.call('Pages.Open', {})).conversation_id, content: { post: { text: { text: 'My year on the water' }, items: photos } }, readers: { kind: 'PUBLIC' } });
   const listed = await tomas.call('Tribes.Create', { request_id: 'tribe', name: 'Night Walkers of the Left Bank and Friends', visibility: 'LISTED', description: 'We set out when the last tram has gone.' });
+  const inDays = (n) => new Date(Date.now() + n * 86_400_000).toISOString().slice(0, 10);
+  const home = latLngToCell(geolocation.latitude, geolocation.longitude, 6);
+  const rowers = await elena.call('Tribes.Create', { request_id: 'tribe', name: 'Seine Rowers', visibility: 'PUBLIC', tags: ['kayak', 'rowing', 'early mornings'], home, cover: (await upload(elena, await picture('ridge'))).ref, description: 'Eights, fours and a few stubborn kayaks. We leave from the Pont Neuf before the barges wake up.' });
+  await elena.call('Messages.Send', { ...rowers, content: { text: { text: 'Two seats are free in the old four on Saturday. No experience needed, only dry socks.' } }, readers: { kind: 'PUBLIC' } });
+  await elena.call('Gatherings.Create', { ...rowers, title: 'Dawn row to the Île aux Cygnes', starts: `${inDays(9)}T06:30`, ends: `${inDays(9)}T08:30`, zone: 'Europe/Paris', seats: 8, area: latLngToCell(geolocation.latitude, geolocation.longitude, 8), readers: { kind: 'PUBLIC' } });
+  await wang.call('Tribes.Create', { request_id: 'tribe', name: '巴黎周日包饺子', visibility: 'LISTED', tags: ['sundays', '美食'], home });
+  await max.call('Channels.Create', { request_id: 'tides', name: 'Harbour tide tables', description: 'High and low water, every morning at six.', public: true });
+  for (const p of all) await p.call('Posts.View', { conversation_id, seqs: [seq] });
   return { ...await withEvents(ann, all), tribe: conversation_id, posted: seq, listed: listed.conversation_id };
 }
 
@@ -261,8 +269,14 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
       for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
       await page.locator('.lives').waitFor({ state: 'detached' });
     }],
-    tribes: ['#/t', (page) => page.locator('.yours').waitFor()],
-    'tribes-found': ['#/t', async (page) => { await page.locator('.side .bar .icon').click(); await page.locator('.founding').waitFor(); }],
+    tribes: ['#/t/all', (page) => page.locator('.yours').waitFor()],
+    'tribes-feed': ['#/t', (page) => page.locator('.posted').first().waitFor()],
+    'tribes-discover': ['#/t/discover', (page) => page.locator('.found-one').first().waitFor()],
+    'tribes-discover-near': ['#/t/discover/kayak', async (page) => { await page.locator('.near-me').click(); await page.locator('.near-me[aria-pressed=true]').waitFor(); }],
+    'tribes-discover-people': ['#/t/discover', (page) => page.locator('.seeking .tabs button').last().click()],
+    'tribes-recommended-choice': ['#/t/recommended', async (page) => { await ann.call('Consents.Withdraw', { purpose: 'recommendations' }); await page.locator('.choosing').waitFor(); }],
+    'tribes-recommended': ['#/t/recommended', async (page) => { await ann.call('Consents.Give', { purpose: 'recommendations', version: 1 }); await page.locator('.reasoned').first().waitFor(); }],
+    'tribes-found': ['#/t/all', async (page) => { await page.locator('.side .bar .icon').click(); await page.locator('.founding').waitFor(); }],
     'tribes-write': [`#/t/${tribe}`, async (page) => { await page.locator('.prompt > .grow').click(); await page.locator('.writing').waitFor(); }],
     'tribes-stranger': [`#/t/${listed}`],
     ...Object.fromEntries(Object.entries({ posts: '', comments: posted, ...Object.fromEntries(['chats', 'members', 'about', 'reports', 'records', 'settings'].map((p) => [p, p])) }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]])),

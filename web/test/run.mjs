@@ -6,6 +6,7 @@ import { shared } from './world.mjs';
 import './town.test.mjs'; // First, because it waits longest.
 import './tribes.test.mjs';
 import './gatherings.test.mjs';
+import './feed.test.mjs';
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';

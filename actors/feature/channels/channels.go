@@ -63,14 +63,6 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	return &pb.ChangeChannelResponse{}, nil
 }
 
-// requirePosts returns an error if the conversation has no posts, whose views are counted.
-func requirePosts(v entity.Viewer) error {
-	if !conversation.HidesMembers(v) && !conversation.HasPosts(v) {
-		return entity.Errorf(entity.Invalid, "only the posts of channels, tribes and pages have views")
-	}
-	return nil
-}
-
 // requireChannel returns an error if the conversation is not a channel.
 func requireChannel(v entity.Viewer) error {
 	if conversation.Of(v).GetType() != pb.Conversation_CHANNEL {

@@ -30,8 +30,6 @@ const (
 	// seqs. The sums read at most one row for each seq between them. A page of history is
 	// only longer if about ten people left the channel after each post.
 	maxSpan = 1024
-	// leastViews is the smallest number of views that a tribe shows. Its members know each other, and could tell who that was.
-	leastViews = 5
 )
 
 func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
@@ -39,7 +37,7 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := requirePosts(tx); err != nil {
+	if err := requireChannel(tx); err != nil {
 		return nil, err
 	}
 	if head := tx.Head().Seq; req.Seq > head {
@@ -51,29 +49,12 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	if req.Seq <= from {
 		return &pb.ViewResponse{}, nil
 	}
-	if hides, err := hidesViews(tx, me); hides || err != nil {
+	if hides, err := conversation.HidesViews(tx, me); hides || err != nil {
 		return &pb.ViewResponse{}, err
 	}
 	viewed.Put(tx, key, &pb.Viewed{Seq: req.Seq})
 	move(tx, from, req.Seq)
 	return &pb.ViewResponse{}, nil
-}
-
-// hidesViews reports whether the caller is left out of the counts. With one subscriber a count is a read
-// receipt, and a least number of subscribers would not help: an owner can add accounts of their own.
-func hidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
-	if marker, _ := conversation.Markers.Get(tx, pb.MarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
-		return true, nil
-	}
-	if me.AddedBy == 0 {
-		return false, nil
-	}
-	adder := conversation.Name(tx, me.AddedBy)
-	if adder == "" {
-		return false, nil // They were erased.
-	}
-	blocked, err := entity.Ask[*pb.AvoidsResponse](tx, &pb.AvoidsRequest{UserId: adder})
-	return blocked.GetYes(), err
 }
 
 // move adds one view to every post after from, up to and including through.
@@ -102,7 +83,7 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	if err := requirePosts(v); err != nil {
+	if err := requireChannel(v); err != nil {
 		return nil, err
 	}
 	seqs := slices.Compact(slices.Sorted(slices.Values(req.Seqs)))
@@ -126,11 +107,7 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 			sum += sumOf(v, 0, seq, summed)
 		}
 		summed = seq
-		post := &pb.PostViews{Seq: seq, Views: uint32(sum)}
-		if conversation.ForFewer(v, seq) || conversation.ReadOneByOne(v) && sum < leastViews {
-			post.Views = 0 // Those who scroll past a post that is not for them are in the sum, too.
-		}
-		resp.Posts = append(resp.Posts, post)
+		resp.Posts = append(resp.Posts, &pb.PostViews{Seq: seq, Views: uint32(sum)})
 	}
 	slices.Reverse(resp.Posts)
 	return resp, nil

@@ -67,11 +67,11 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 	}
 	conversation.Gatherings.Put(tx, pb.GatheringKey{Seq: g.seq}, g.CloneVT())
 	if next.IsZero() {
-		open.Delete(tx, pb.OpenGatheringKey{Seq: g.seq})
+		conversation.OpenGatherings.Delete(tx, pb.OpenGatheringKey{Seq: g.seq})
 		addresses.Delete(tx, g.addressKey())
 		return ended
 	}
-	if open.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
+	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
 		next = tx.Now()
 	}
 	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})

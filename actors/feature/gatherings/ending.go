@@ -47,7 +47,7 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 			g.soon(tx)
 		}
 	}
-	for key, row := range open.Scan(tx, nil) {
+	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
 		if row.Organiser == m.Number {
 			tx.Continue(&pb.AbandonGatheringRequest{Seq: key.Seq})
 		}
@@ -70,7 +70,7 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 		return nil
 	}
 	for key := range conversation.Gatherings.ScanRange(tx, pb.GatheringKey{Seq: gone.From}, pb.GatheringKey{Seq: gone.Through + 1}) {
-		open.DeleteRange(tx, pb.OpenGatheringKey(key), pb.OpenGatheringKey{Seq: gone.Through + 1})
+		conversation.OpenGatherings.DeleteRange(tx, pb.OpenGatheringKey(key), pb.OpenGatheringKey{Seq: gone.Through + 1})
 		addresses.DeleteRange(tx, pb.GatheringAddressKey{Seq: key.Seq}, pb.GatheringAddressKey{Seq: gone.Through + 1})
 		tx.Continue(&pb.DropGatheringsRequest{From: key.Seq, Through: gone.Through})
 		break

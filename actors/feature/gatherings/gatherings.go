@@ -88,10 +88,7 @@ const (
 // mark is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
 const mark = "gathering"
 
-var (
-	addresses = entity.TableBy[pb.GatheringAddressKey]()
-	open      = entity.TableBy[pb.OpenGatheringKey]()
-)
+var addresses = entity.TableBy[pb.GatheringAddressKey]()
 
 // A gathering is a row, which a command may change, with the seq of its post.
 type gathering struct {
@@ -141,7 +138,7 @@ func mayOrganise(tx *entity.Tx, me *pb.Member) error {
 		}
 	}
 	all, coming, own := 0, 0, 0
-	for _, row := range open.Scan(tx, nil) {
+	for _, row := range conversation.OpenGatherings.Scan(tx, nil) {
 		if all++; row.EndsAt > tx.Now().UnixMilli() {
 			coming++
 		}

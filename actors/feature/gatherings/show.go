@@ -115,7 +115,7 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 	}
 	seqs := []uint64{req.Seq}
 	if req.Seq == 0 {
-		for key, row := range open.Scan(v, nil) {
+		for key, row := range conversation.OpenGatherings.Scan(v, nil) {
 			if (req.Recent || row.EndsAt > v.Now().UnixMilli()) && (!req.Mine || row.Organiser == member || answered[key.Seq] != nil) {
 				seqs = append(seqs, key.Seq)
 			}

@@ -13,9 +13,6 @@ import (
 // writes a few rows and is sent to everybody who looks at the owner, however many people follow them.
 const countEvery = 3 * time.Second
 
-// followedPeople has whom the user follows. It repeats what their dialogs say about pages.
-var followedPeople = entity.TableBy[pb.FollowedKey]()
-
 // changed makes the page count at the end of the current period.
 func changed(tx *entity.Tx) {
 	tx.TellAt(nil, tx.Now().Truncate(countEvery).Add(countEvery), &pb.CountFollowersRequest{})
@@ -46,10 +43,10 @@ func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCount
 // joined and left run on the follower.
 func joined(tx *entity.Tx, said *pb.DialogJoined) error {
 	key := pb.FollowedKey{Conversation: said.ConversationId}
-	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || followedPeople.Has(tx, key) {
+	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || user.Followed.Has(tx, key) {
 		return nil
 	}
-	followedPeople.Put(tx, key, &pb.Followed{UserId: said.PageOf})
+	user.Followed.Put(tx, key, &pb.Followed{UserId: said.PageOf})
 	row := user.Follows.Edit(tx)
 	row.Followed++
 	user.Follows.Put(tx, row)
@@ -58,10 +55,10 @@ func joined(tx *entity.Tx, said *pb.DialogJoined) error {
 
 func left(tx *entity.Tx, said *pb.DialogLeft) error {
 	key := pb.FollowedKey{Conversation: said.ConversationId}
-	if !followedPeople.Has(tx, key) {
+	if !user.Followed.Has(tx, key) {
 		return nil
 	}
-	followedPeople.Delete(tx, key)
+	user.Followed.Delete(tx, key)
 	row := user.Follows.Edit(tx)
 	row.Followed--
 	user.Follows.Put(tx, row)
@@ -72,7 +69,7 @@ func left(tx *entity.Tx, said *pb.DialogLeft) error {
 func check(v *entity.View, report func(sentence string)) {
 	row, _ := user.Follows.Get(v)
 	n := uint32(0)
-	for range followedPeople.Scan(v, nil) {
+	for range user.Followed.Scan(v, nil) {
 		n++
 	}
 	if n != row.GetFollowed() {

@@ -135,7 +135,7 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 }
 
 func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, cursor string) {
-	return user.TakePeople(followedPeople.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
+	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
 }
 
 // shown returns those in somebody's list whom the caller may see there. A follow says something about

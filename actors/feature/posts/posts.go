@@ -1,7 +1,8 @@
 // Package posts shows the posts of tribes and pages to those for whom they are. A post is a message, so the feature messages
 // publishes, edits and deletes it, and conversation.Reader decides who may read it.
 //
-// posts.go lists posts, readers.go changes and explains who they are for, and hashtags.go keeps the lists of hashtags.
+// posts.go lists posts, readers.go changes and explains who they are for, hashtags.go keeps the lists of hashtags, and
+// views.go counts their readers.
 package posts
 
 import (
@@ -26,6 +27,9 @@ var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
 	entity.Query(following),
 	entity.Query(shown),
 	entity.Query(standing),
+
+	entity.Command(view),
+	entity.Query(viewer),
 
 	entity.After(published),
 	entity.After(edited),
@@ -126,7 +130,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		return item // It is their own, and they have left: they learn nothing of what has happened since.
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	item.Tribe = info.Name
+	item.Tribe, item.Views = info.Name, viewsOf(v, post.Seq)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
 	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](v, &pb.GlanceAtThreadRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
@@ -159,6 +163,9 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if key := (pb.PostSettingsKey{Seq: gone.Seq}); conversation.PostSettings.Has(tx, key) {
 		conversation.PostSettings.Delete(tx, key)
 	}
+	if key := (pb.PostViewersKey{Seq: gone.Seq}); viewers.Has(tx, key) {
+		viewers.Delete(tx, key)
+	}
 	return retag(tx, gone.Seq, nil)
 }
 
@@ -167,6 +174,7 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 		return nil
 	}
 	conversation.PostSettings.DeleteRange(tx, pb.PostSettingsKey{Seq: gone.From}, pb.PostSettingsKey{Seq: gone.Through + 1})
+	viewers.DeleteRange(tx, pb.PostViewersKey{Seq: gone.From}, pb.PostViewersKey{Seq: gone.Through + 1})
 	for key := range tags.ScanRange(tx, pb.PostTagsKey{Seq: gone.From}, pb.PostTagsKey{Seq: gone.Through + 1}) {
 		tx.Continue(&pb.UntagPageRequest{From: key.Seq, Through: gone.Through})
 		break

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/pb"
+	"kith/actors/wording"
 )
 
 // textOf returns what can be found of a content.
@@ -60,15 +61,15 @@ const (
 )
 
 // excerpt returns the part of a text around the first span, and where the spans are in it.
-func excerpt(text string, found []span) (string, []*pb.FoundWord) {
+func excerpt(text string, found []wording.Span) (string, []*pb.FoundWord) {
 	from, before, after := 0, "", ""
-	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].from]) > 2*leadChars {
-		from, before = found[0].from, "…"
+	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].From]) > 2*leadChars {
+		from, before = found[0].From, "…"
 		for range leadChars {
 			_, size := utf8.DecodeLastRuneInString(text[:from])
 			from -= size
 		}
-		from += strings.IndexByte(text[from:found[0].from], ' ') + 1 // It begins with a whole word, if there is one.
+		from += strings.IndexByte(text[from:found[0].From], ' ') + 1 // It begins with a whole word, if there is one.
 	}
 	to := from
 	for range maxExcerptChars {
@@ -81,9 +82,9 @@ func excerpt(text string, found []span) (string, []*pb.FoundWord) {
 	var words []*pb.FoundWord
 	last := from
 	for _, s := range found {
-		if s.from, s.to = max(s.from, last), min(s.to, to); s.from < s.to && len(words) < maxMarked { // Two phrases may overlap.
-			words = append(words, &pb.FoundWord{Offset: units(before) + units(text[from:s.from]), Length: units(text[s.from:s.to])})
-			last = s.to
+		if s.From, s.To = max(s.From, last), min(s.To, to); s.From < s.To && len(words) < maxMarked { // Two phrases may overlap.
+			words = append(words, &pb.FoundWord{Offset: units(before) + units(text[from:s.From]), Length: units(text[s.From:s.To])})
+			last = s.To
 		}
 	}
 	return before + strings.Map(inOneLine, text[from:to]) + after, words

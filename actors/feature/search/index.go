@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/wording"
 )
 
 // The index has posting lists for each block of 256 seqs of a conversation. A block has up to 32 rows, one for each shelf,
@@ -126,7 +127,7 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 // computeBlock returns the rows of a block with the messages up to a seq, and how many bytes it has read. A shelf without terms has no row.
 func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, bytes int) {
 	lists := postings{places: make(map[string]int, 1024)}
-	var text terms
+	var text wording.Terms
 	var unlisted offsets
 	left := maxBlockTerms
 	skim(v, block*blockSeqs, min(through, (block+1)*blockSeqs-1), func(seq uint64, author uint32, body []byte) bool {
@@ -144,10 +145,10 @@ func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, 
 			unlisted.add(byte(seq))
 			return true
 		}
-		text.split(textOf(content))
-		left -= len(text.all)
-		for i := range text.all {
-			lists.add(text.at(i), seq)
+		text.Split(textOf(content))
+		left -= text.Len()
+		for i := range text.Len() {
+			lists.add(text.At(i), seq)
 		}
 		return true
 	})
@@ -204,17 +205,17 @@ func (p *postings) add(term []byte, seq uint64) {
 }
 
 // blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
-func blockRows(v *entity.View, w *word, first, end uint64, yield func(block uint64, row []byte)) {
-	shelf := shelfOf(w.term)
+func blockRows(v *entity.View, w *wording.Word, first, end uint64, yield func(block uint64, row []byte)) {
+	shelf := shelfOf(w.Term)
 	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
 }
 
 // findIn returns the messages that a word finds in a row.
-func findIn(row []byte, w *word, known *stems) (set offsets) {
+func findIn(row []byte, w *wording.Word, known *wording.Stems) (set offsets) {
 	for len(row) > 0 {
 		term, rest := row[1:1+row[0]], row[1+row[0]:]
 		count := int(rest[0]) + 1
-		if string(term) == anyTerm || w.finds(term, known) {
+		if string(term) == anyTerm || w.Finds(term, known) {
 			for _, offset := range rest[1 : 1+count] {
 				set.add(offset)
 			}

@@ -7,6 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
+	"kith/actors/wording"
 )
 
 // Names are in no index. Each is read from its owner, so it is never out of date, and nobody is found by a name that they have given up.
@@ -61,9 +62,9 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	return resp, nil
 }
 
-func parseName(typed string, forgive bool) (*phrases, error) {
-	p, err := parsePhrases(typed, manner{names: true, forgive: forgive})
-	if err == nil && len(p.all) == 0 {
+func parseName(typed string, forgive bool) (*wording.Phrases, error) {
+	p, err := wording.Parse(typed, wording.Manner{Names: true, Forgive: forgive})
+	if err == nil && len(p.Words()) == 0 {
 		err = entity.Errorf(entity.Invalid, "search for a name")
 	}
 	return p, err
@@ -142,10 +143,10 @@ func describe(v *entity.View, all []known) {
 }
 
 // named returns the page of those whose names have some words.
-func named(all []known, words *phrases, next string) *pb.SearchNamesResponse {
+func named(all []known, words *wording.Phrases, next string) *pb.SearchNamesResponse {
 	resp := &pb.SearchNamesResponse{Cursor: next}
 	for i, k := range all {
-		if _, has := words.in(k.group.GetName()); has {
+		if _, has := words.In(k.group.GetName()); has {
 			resp.Conversations = append(resp.Conversations, k.group)
 		} else if isCalled(k.person, words) {
 			resp.People = append(resp.People, k.person)
@@ -158,8 +159,8 @@ func named(all []known, words *phrases, next string) *pb.SearchNamesResponse {
 	return resp
 }
 
-func isCalled(p *pb.PersonItem, words *phrases) bool {
-	_, has := words.in(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
+func isCalled(p *pb.PersonItem, words *wording.Phrases) bool {
+	_, has := words.In(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
 	return has
 }
 

@@ -1,6 +1,6 @@
 // Package search finds messages, people and conversations.
 //
-// terms.go cuts texts into terms, and phrases.go and stems.go compare them with what somebody has typed. index.go keeps the index,
+// Package wording cuts texts into terms, and compares them with what somebody has typed. index.go keeps the index,
 // walk.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
 // search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
 package search
@@ -110,7 +110,7 @@ func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (ne
 			return nil, err
 		}
 		resp := p.close(next)
-		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.forgives() {
+		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.Forgives() {
 			return resp, nil
 		}
 		from = cursor{stage: forgiving}

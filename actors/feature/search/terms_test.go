@@ -5,6 +5,8 @@ import (
 	"testing"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"kith/actors/wording"
 )
 
 func TestWhatAWordFinds(t *testing.T) {
@@ -53,14 +55,14 @@ func TestWhatAWordFinds(t *testing.T) {
 		{typed: "cat", text: "cut", forgive: true},
 		{typed: "kingfisher", text: "kimgfishor", forgive: true},
 	} {
-		p, err := parsePhrases(c.typed, manner{forgive: c.forgive})
+		p, err := wording.Parse(c.typed, wording.Manner{Forgive: c.forgive})
 		if err != nil {
 			t.Fatal(err)
 		}
-		spans, _ := p.in(c.text)
+		spans, _ := p.In(c.text)
 		var got []string
 		for _, s := range spans {
-			got = append(got, c.text[s.from:s.to])
+			got = append(got, c.text[s.From:s.To])
 		}
 		if strings.Join(got, "|") != c.want {
 			t.Errorf("%q finds %q in %q, want %q", c.typed, got, c.text, c.want)
@@ -74,23 +76,23 @@ func FuzzTexts(f *testing.F) {
 	f.Add("\u0301a ﷺ", "\u00ad\u0301a\x00 ﷺ ㍿ ½")
 	f.Add(`"a a" a`, "a a a")
 	f.Fuzz(func(t *testing.T, typed, text string) {
-		p, err := parsePhrases(typed, manner{forgive: true})
+		p, err := wording.Parse(typed, wording.Manner{Forgive: true})
 		if err != nil || !utf8.ValidString(text) || !utf8.ValidString(typed) {
 			return
 		}
-		var all terms
-		all.split(text)
-		for i := range all.all {
-			if term := all.at(i); len(term) == 0 || len(term) > 255 || shelfOf(term) == markShelf {
+		var all wording.Terms
+		all.Split(text)
+		for i := range all.Len() {
+			if term := all.At(i); len(term) == 0 || len(term) > 255 || shelfOf(term) == markShelf {
 				t.Fatalf("%q has the term %q", text, term)
 			}
-			for _, words := range p.all {
-				if words[0].finds(all.at(i), nil) && shelfOf(words[0].term) != shelfOf(all.at(i)) {
-					t.Fatalf("%q finds %q on another shelf", words[0].term, all.at(i))
+			for _, word := range p.Words() {
+				if word.Finds(all.At(i), nil) && shelfOf(word.Term) != shelfOf(all.At(i)) {
+					t.Fatalf("%q finds %q on another shelf", word.Term, all.At(i))
 				}
 			}
 		}
-		spans, _ := p.in(text)
+		spans, _ := p.In(text)
 		shown, marks := excerpt(text, spans)
 		end := uint32(0)
 		for _, m := range marks {

@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/wording"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 // to the last unit with a second account, and so test whether one hidden post has a word.
 type walk struct {
 	v       *entity.View
-	phrases *phrases
+	phrases *wording.Phrases
 	author  uint32 // 0: any
 	kind    pb.Sought_Kind
 	since   int64 // Unix milliseconds; older messages need not be yielded
@@ -34,7 +35,7 @@ type walk struct {
 	most      *pb.SearchEffort
 	effort    pb.SearchEffort
 	in        *pb.Interval  // where it is
-	stems     stems         // of the terms in the index
+	stems     wording.Stems // of the terms in the index
 	unindexed uint64        // seqs that it has skipped
 	stopped   *entity.Event // the last message that it has not looked at, if it has given up
 }
@@ -42,7 +43,6 @@ type walk struct {
 // run walks through the intervals below a seq.
 func (w *walk) run(intervals []*pb.Interval, before uint64) {
 	through := indexedThrough(w.v)
-	w.stems.known = map[string]string{}
 	for _, in := range slices.Backward(intervals) {
 		last := before - 1
 		w.in = in
@@ -70,7 +70,7 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 		}
 		w.read(len(body))
 		if c := contentIn(body); c != nil && hasKind(c, w.kind) {
-			if _, has := w.phrases.in(textOf(c)); has {
+			if _, has := w.phrases.In(textOf(c)); has {
 				goOn = w.yield(seq)
 			}
 		}
@@ -80,7 +80,7 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 }
 
 // read counts a text that is compared with the phrases.
-func (w *walk) read(bytes int) { w.effort.Bytes += uint64(bytes) * w.phrases.weight() }
+func (w *walk) read(bytes int) { w.effort.Bytes += uint64(bytes) * w.phrases.Weight() }
 
 // inIndex looks up the messages in [from, last], and reports whether the walk goes on. It always does one block.
 func (w *walk) inIndex(from, last uint64) bool {
@@ -116,24 +116,21 @@ func (w *walk) inIndex(from, last uint64) bool {
 }
 
 // lookups returns the words to look up, the longest first: these are the rarest.
-func (w *walk) lookups() []word {
-	var words []word
-	for _, phrase := range w.phrases.all {
-		words = append(words, phrase...)
-	}
-	slices.SortStableFunc(words, func(a, b word) int { return len(b.term) - len(a.term) })
+func (w *walk) lookups() []wording.Word {
+	words := w.phrases.Words()
+	slices.SortStableFunc(words, func(a, b wording.Word) int { return len(b.Term) - len(a.Term) })
 	words = words[:min(len(words), maxLookups)]
 	if w.author != 0 {
-		words = append(words, word{term: authorMark(w.author)})
+		words = append(words, wording.Word{Term: authorMark(w.author)})
 	}
 	if w.kind != pb.Sought_KIND_UNSPECIFIED {
-		words = append(words, word{term: kindMark(w.kind)})
+		words = append(words, wording.Word{Term: kindMark(w.kind)})
 	}
 	return words
 }
 
 // having returns the messages with all words, for each block in [first, end).
-func (w *walk) having(words []word, first, end uint64) []offsets {
+func (w *walk) having(words []wording.Word, first, end uint64) []offsets {
 	all := make([]offsets, end-first)
 	for i := range words {
 		sets := all
@@ -153,7 +150,7 @@ func (w *walk) having(words []word, first, end uint64) []offsets {
 
 // lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
 // finds all terms with its root.
-func (w *walk) lookUp(word *word, block uint64, row []byte) offsets {
+func (w *walk) lookUp(word *wording.Word, block uint64, row []byte) offsets {
 	reach, first := entity.Reach{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
 	if w.veiled || !reach.Covers(first) || !reach.Covers(first+blockSeqs-1) || w.effort.Bytes >= w.most.GetBytes() {
 		found, covered := findIn(row, word, nil), offsets{}
@@ -164,9 +161,9 @@ func (w *walk) lookUp(word *word, block uint64, row []byte) offsets {
 		}
 		return covered
 	}
-	before := len(w.stems.known)
+	before := w.stems.Len()
 	set := findIn(row, word, &w.stems)
-	w.effort.Bytes += uint64(len(row) + (len(w.stems.known)-before)*stemBytes)
+	w.effort.Bytes += uint64(len(row) + (w.stems.Len()-before)*wording.StemBytes)
 	return set
 }
 

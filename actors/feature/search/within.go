@@ -4,6 +4,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/wording"
 )
 
 func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResponse, error) {
@@ -84,9 +85,9 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 }
 
 // show returns a message as it is found, or nil if it is not wanted.
-func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *phrases, sought *pb.Sought) *pb.FoundMessage {
+func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *wording.Phrases, sought *pb.Sought) *pb.FoundMessage {
 	text := textOf(c)
-	spans, has := phrases.in(text)
+	spans, has := phrases.In(text)
 	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
 		return nil
 	}
@@ -99,12 +100,12 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *phrases, soug
 }
 
 // parseSought checks what somebody looks for, and returns its words.
-func parseSought(s *pb.Sought, forgive bool) (*phrases, error) {
-	p, err := parsePhrases(s.GetWords(), manner{forgive: forgive})
+func parseSought(s *pb.Sought, forgive bool) (*wording.Phrases, error) {
+	p, err := wording.Parse(s.GetWords(), wording.Manner{Forgive: forgive})
 	switch {
 	case err != nil:
 		return nil, err
-	case len(p.all) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.Sought_KIND_UNSPECIFIED):
+	case len(p.Words()) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.Sought_KIND_UNSPECIFIED):
 		return nil, entity.Errorf(entity.Invalid, "search for a word, an author or a kind of message")
 	case s.From != "" && !entity.ValidUserID(s.From):
 		return nil, entity.Errorf(entity.Invalid, "from is not a user id")

@@ -25,7 +25,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeRespo
 		freeze(tx, end.UnixMilli())
 		tx.Emit(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
 	}
-	t, _ := tribes.Get(tx)
+	t, _ := conversation.Tribes.Get(tx)
 	return &pb.DissolveTribeResponse{EndsAt: t.EndsAt}, nil
 }
 
@@ -52,14 +52,14 @@ func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {
 
 // freeze sets the end of the days of grace; 0: there are none.
 func freeze(tx *entity.Tx, endsAt int64) {
-	info, t := conversation.Info.Edit(tx), tribes.Edit(tx)
+	info, t := conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	info.Frozen, t.EndsAt = endsAt != 0, endsAt
 	conversation.Info.Put(tx, info)
-	tribes.Put(tx, t)
+	conversation.Tribes.Put(tx, t)
 }
 
 func graceEnds(tx *entity.Tx, req *pb.TribeGraceEndsRequest) (*pb.TribeGraceEndsResponse, error) {
-	t, _ := tribes.Get(tx)
+	t, _ := conversation.Tribes.Get(tx)
 	if t.GetEndsAt() == 0 {
 		return &pb.TribeGraceEndsResponse{}, nil
 	}
@@ -89,10 +89,10 @@ func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if !isTribe(tx) {
 		return nil
 	}
-	t := tribes.Edit(tx)
+	t := conversation.Tribes.Edit(tx)
 	freeName(tx, t)
 	dropCover(tx, t)
-	tribes.Put(tx, &pb.Tribe{})
+	conversation.Tribes.Put(tx, &pb.Tribe{})
 	tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
 	for key := range groups.Scan(tx, nil) {
 		tell(tx, key.Conversation, &pb.DisbandRequest{})

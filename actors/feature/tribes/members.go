@@ -224,9 +224,9 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	}
 	dropRecords(tx, m.Number, 0)
 	tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
-	if t := tribes.Edit(tx); t.CoverBy == m.Number {
+	if t := conversation.Tribes.Edit(tx); t.CoverBy == m.Number {
 		dropCover(tx, t)
-		tribes.Put(tx, t)
+		conversation.Tribes.Put(tx, t)
 		tx.EmitUnsigned(&pb.TribeChanged{})
 	}
 	closeCasesOf(tx, m.UserId)
@@ -320,7 +320,7 @@ func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
 
 // check compares the rows of a tribe with each other.
 func check(v *entity.View, report func(sentence string)) {
-	t, has := tribes.Get(v)
+	t, has := conversation.Tribes.Get(v)
 	info := conversation.Of(v)
 	if has != isTribe(v) {
 		report("only one of the two rows of a tribe is there")

@@ -24,7 +24,7 @@ func takeName(tx *entity.Tx, info *pb.Conversation) error {
 	if info.Visibility != pb.Conversation_HIDDEN {
 		name = "tribe " + hex.EncodeToString(tx.Seal("tribe names", skeleton(info.Name))[:16]) // The space keeps it apart from usernames.
 	}
-	t := tribes.Edit(tx)
+	t := conversation.Tribes.Edit(tx)
 	if name == t.Claimed {
 		return nil
 	}
@@ -40,7 +40,7 @@ func takeName(tx *entity.Tx, info *pb.Conversation) error {
 		t.Claimed = name
 		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.ClaimTribeNameRequest{ConversationId: tx.Self().ID, Name: name})
 	}
-	tribes.Put(tx, t)
+	conversation.Tribes.Put(tx, t)
 	return nil
 }
 
@@ -107,15 +107,15 @@ func claim(tx *entity.Tx, req *pb.ClaimTribeNameRequest) (*pb.ClaimTribeNameResp
 }
 
 func lost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostResponse, error) {
-	was, _ := tribes.Get(tx)
+	was, _ := conversation.Tribes.Get(tx)
 	if was.GetClaimed() != req.Name {
 		return &pb.TribeNameLostResponse{}, nil
 	}
-	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), tribes.Edit(tx)
+	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	info.Visibility, info.JoinRule, t.NameLost = pb.Conversation_HIDDEN, pb.JoinRule_INVITED, true
 	freeName(tx, t) // It may have asked again meanwhile, and got it.
 	conversation.Info.Put(tx, info)
-	tribes.Put(tx, t)
+	conversation.Tribes.Put(tx, t)
 	announce(tx, old, was)
 	return &pb.TribeNameLostResponse{}, nil
 }

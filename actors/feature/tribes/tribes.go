@@ -99,10 +99,7 @@ const (
 	homeResolution = 6
 )
 
-var (
-	tribes = entity.OneRow[pb.Tribe]()
-	counts = entity.OneRow[pb.TribeCounts]()
-)
+var counts = entity.OneRow[pb.TribeCounts]()
 
 // create needs no permission: anybody may found a tribe.
 func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse, error) {
@@ -134,7 +131,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 			return nil, err
 		}
 	}
-	t, _ := tribes.Get(v)
+	t, _ := conversation.Tribes.Get(v)
 	resp := &pb.GetTribeResponse{
 		ConversationId: req.ConversationId, Name: info.Name, Description: t.Description, Rules: t.Rules, Tags: t.Tags,
 		Cover: t.Cover, Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
@@ -181,7 +178,7 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 	if err := conversation.RequirePermitter(tx, me, wanted); err != nil {
 		return nil, err
 	}
-	was, _ := tribes.Get(tx)
+	was, _ := conversation.Tribes.Get(tx)
 	if err := apply(tx, req); err != nil {
 		return nil, err
 	}
@@ -192,7 +189,7 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 // announce emits what has changed since the tribe had these rows.
 func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 	info := conversation.Of(tx)
-	t, _ := tribes.Get(tx)
+	t, _ := conversation.Tribes.Get(tx)
 	conversation.AuditSettings(tx, old, info)
 	conversation.AuditSetting(tx, "visibility", old.Visibility.String(), info.Visibility.String())
 	for _, text := range [][3]string{
@@ -214,7 +211,7 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 
 // apply stores the fields that a request sets, and no others.
 func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
-	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), tribes.Edit(tx)
+	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	if cmp.Or(req.Visibility, info.Visibility) != info.Visibility {
 		info.Visibility, info.JoinRule, t.NameLost = req.Visibility, defaultJoinRule(req.Visibility), false
 	}
@@ -245,7 +242,7 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 		}
 	}
 	conversation.Info.Put(tx, info)
-	tribes.Put(tx, t)
+	conversation.Tribes.Put(tx, t)
 	return settle(tx)
 }
 
@@ -370,7 +367,7 @@ func settle(tx *entity.Tx) error {
 
 func shows(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
 	_, _, err := require(v)
-	if t, _ := tribes.Get(v); t.GetCover() != nil && t.Cover.Media.Ref == req.Ref {
+	if t, _ := conversation.Tribes.Get(v); t.GetCover() != nil && t.Cover.Media.Ref == req.Ref {
 		return &pb.TribeShowsFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
 	}
 	return &pb.TribeShowsFileResponse{Yes: inCase(v, req.Ref)}, nil

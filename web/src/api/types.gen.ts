@@ -125,10 +125,7 @@ export interface Methods {
    * read receipts are off, if they are discreet here, or if they have blocked the person who added them.
    */
   'Channels.View': [ViewRequest, ViewResponse];
-  /**
-   * Views returns the number of people who have viewed each post. It is 0 for a post that is not for all members,
-   * and in a tribe for one with fewer than five views.
-   */
+  /** Views returns the number of people who have viewed each post. For tribes and pages see Posts.View. */
   'Channels.Views': [ViewsRequest, ViewsResponse];
   /** Open returns the id of the thread under a post, and creates the thread if it does not exist. */
   'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
@@ -265,6 +262,87 @@ export interface Methods {
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
   /**
+   * Create announces a gathering, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
+   * If the organiser leaves the tribe, their gatherings are called off.
+   */
+  'Gatherings.Create': [CreateGatheringRequest, CreateGatheringResponse];
+  /** Get returns a date of a gathering. If the caller may not read it, the error is the same as if there were none. */
+  'Gatherings.Get': [GetGatheringRequest, GetGatheringResponse];
+  /** List returns the dates in a tribe that are not over and that the caller may read, the earliest first. */
+  'Gatherings.List': [ListGatheringsRequest, ListGatheringsResponse];
+  /** Mine is List for all tribes of the caller, with only the dates that they organise, go to, may go to or wait for. It returns the first 50. */
+  'Gatherings.Mine': [MyGatheringsRequest, MyGatheringsResponse];
+  /**
+   * Change changes the fields that are set, for all dates. Only the organiser may do this. More seats go to those who wait, and there
+   * cannot be fewer than are taken. If the area or the address changes, all who have answered are told.
+   */
+  'Gatherings.Change': [ChangeGatheringRequest, ChangeGatheringResponse];
+  /**
+   * Move gives a date another time. It must stay between the dates before and after it. Only the organiser may do this. Answers stay,
+   * and all who have answered are told.
+   */
+  'Gatherings.Move': [MoveGatheringRequest, MoveGatheringResponse];
+  /** Cancel calls off one date, or all that are not over, for good. The organiser and moderators may do this. All who have answered are told. */
+  'Gatherings.Cancel': [CancelGatheringRequest, CancelGatheringResponse];
+  /**
+   * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
+   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever has a seat and
+   * asks for more guests than there is room for is refused, and keeps what they have.
+   */
+  'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
+  /**
+   * People lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
+   * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
+   */
+  'Gatherings.People': [GatheringPeopleRequest, GatheringPeopleResponse];
+  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again. Only the organiser may do this. */
+  'Gatherings.TurnAway': [TurnAwayRequest, TurnAwayResponse];
+  /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
+  'Gatherings.CheckIn': [CheckInRequest, CheckInResponse];
+  /** Download returns dates of a gathering as an iCalendar file. It is a copy: to follow changes, use Calendars. */
+  'Gatherings.Download': [DownloadGatheringRequest, DownloadGatheringResponse];
+  /** Open gives the caller a calendar. If they had this one, it gets a new address, and the old one ends. */
+  'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
+  /** List returns the caller's calendars. */
+  'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
+  /** Close ends a calendar. */
+  'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
+  /** List returns the posts of a tribe or a page that the caller may read, the latest first. */
+  'Posts.List': [ListPostsRequest, ListPostsResponse];
+  /** OfPerson is List for the page of a person, whose id the caller need not know. */
+  'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
+  /** Get returns a post. If the caller may not read it, the error is the same as if there were none. */
+  'Posts.Get': [GetPostRequest, GetPostResponse];
+  /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
+  'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
+  /**
+   * Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too.
+   * What a moderator has closed, only a moderator can open. A post with comments cannot get more readers.
+   */
+  'Posts.Change': [ChangePostRequest, ChangePostResponse];
+  /**
+   * View says that the caller has had some posts on their screen. Each reader counts once for a post, whether they are a member
+   * or not. They do not count for their own posts, for those that are not for all members, if their read receipts are off, if
+   * they are discreet here, or if they have blocked the person who added them.
+   */
+  'Posts.View': [ViewPostsRequest, ViewPostsResponse];
+  /**
+   * Find returns what has all that the request names, roughly the largest first. A request that names nothing gets all
+   * but pages. Minors find only tribes and channels, and not by area.
+   */
+  'Discovery.Find': [DiscoverRequest, DiscoverResponse];
+  /**
+   * Recommend returns tribes that the caller is not in, their public posts, and gatherings, each with its reason. It is for
+   * adults who have agreed to the purpose "recommendations". It goes by the tags and areas of the caller's tribes and by
+   * their interests, and never by their chats or by what they have looked at.
+   */
+  'Discovery.Recommend': [RecommendRequest, RecommendResponse];
+  /**
+   * Dismiss says that something is not to be recommended again. For a tribe that includes its posts and gatherings. The
+   * latest 500 are kept, until the consent is withdrawn.
+   */
+  'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
+  /**
    * Report says the words that the caller's phone has kept in one part of a day. The reply is the same whether
    * somebody else has said them or not. It does no harm to say a word again.
    */
@@ -281,6 +359,11 @@ export interface Methods {
   'Encounters.Wave': [WaveRequest, WaveResponse];
   /** Forget takes an encounter from the lists of both. */
   'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
+  /**
+   * List returns the posts that the caller may read, the latest first, without those of places that they have muted or hidden.
+   * New posts do not move the later pages.
+   */
+  'Feed.List': [ListFeedRequest, ListFeedResponse];
   /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
   'Files.Begin': [BeginFileRequest, BeginFileResponse];
   /** List returns the caller's own files, the latest first, and how much space they have. */
@@ -327,52 +410,6 @@ export interface Methods {
   'Friends.List': [ListFriendsRequest, ListFriendsResponse];
   /** Requests lists the requests that the caller has received and sent. */
   'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
-  /**
-   * Create announces a gathering, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
-   * If the organiser leaves the tribe, their gatherings are called off.
-   */
-  'Gatherings.Create': [CreateGatheringRequest, CreateGatheringResponse];
-  /** Get returns a date of a gathering. If the caller may not read it, the error is the same as if there were none. */
-  'Gatherings.Get': [GetGatheringRequest, GetGatheringResponse];
-  /** List returns the dates in a tribe that are not over and that the caller may read, the earliest first. */
-  'Gatherings.List': [ListGatheringsRequest, ListGatheringsResponse];
-  /** Mine is List for all tribes of the caller, with only the dates that they organise, go to, may go to or wait for. It returns the first 50. */
-  'Gatherings.Mine': [MyGatheringsRequest, MyGatheringsResponse];
-  /**
-   * Change changes the fields that are set, for all dates. Only the organiser may do this. More seats go to those who wait, and there
-   * cannot be fewer than are taken. If the area or the address changes, all who have answered are told.
-   */
-  'Gatherings.Change': [ChangeGatheringRequest, ChangeGatheringResponse];
-  /**
-   * Move gives a date another time. It must stay between the dates before and after it. Only the organiser may do this. Answers stay,
-   * and all who have answered are told.
-   */
-  'Gatherings.Move': [MoveGatheringRequest, MoveGatheringResponse];
-  /** Cancel calls off one date, or all that are not over, for good. The organiser and moderators may do this. All who have answered are told. */
-  'Gatherings.Cancel': [CancelGatheringRequest, CancelGatheringResponse];
-  /**
-   * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
-   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever has a seat and
-   * asks for more guests than there is room for is refused, and keeps what they have.
-   */
-  'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
-  /**
-   * People lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
-   * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
-   */
-  'Gatherings.People': [GatheringPeopleRequest, GatheringPeopleResponse];
-  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again. Only the organiser may do this. */
-  'Gatherings.TurnAway': [TurnAwayRequest, TurnAwayResponse];
-  /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
-  'Gatherings.CheckIn': [CheckInRequest, CheckInResponse];
-  /** Download returns dates of a gathering as an iCalendar file. It is a copy: to follow changes, use Calendars. */
-  'Gatherings.Download': [DownloadGatheringRequest, DownloadGatheringResponse];
-  /** Open gives the caller a calendar. If they had this one, it gets a new address, and the old one ends. */
-  'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
-  /** List returns the caller's calendars. */
-  'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
-  /** Close ends a calendar. */
-  'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
   /** Create creates a group, whose owner is the caller. */
   'Groups.Create': [CreateGroupRequest, CreateGroupResponse];
   /** Get returns the name and the settings of a group or a channel. */
@@ -638,19 +675,6 @@ export interface Methods {
    * subscribers of a channel.
    */
   'Polls.Voters': [PollVotersRequest, PollVotersResponse];
-  /** List returns the posts of a tribe or a page that the caller may read, the latest first. */
-  'Posts.List': [ListPostsRequest, ListPostsResponse];
-  /** OfPerson is List for the page of a person, whose id the caller need not know. */
-  'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
-  /** Get returns a post. If the caller may not read it, the error is the same as if there were none. */
-  'Posts.Get': [GetPostRequest, GetPostResponse];
-  /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
-  'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
-  /**
-   * Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too.
-   * What a moderator has closed, only a moderator can open. A post with comments cannot get more readers.
-   */
-  'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /** SetStatus sets the status text that others see with the caller's presence. */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
   /** Get returns the caller's rules for all acts. */
@@ -964,19 +988,24 @@ export type Query =
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
-  | 'Encounters.List'
-  | 'Files.List'
-  | 'Files.Shared'
-  | 'Files.Openable'
-  | 'Friends.Rules'
-  | 'Friends.List'
-  | 'Friends.Requests'
   | 'Gatherings.Get'
   | 'Gatherings.List'
   | 'Gatherings.Mine'
   | 'Gatherings.People'
   | 'Gatherings.Download'
   | 'Calendars.List'
+  | 'Posts.List'
+  | 'Posts.OfPerson'
+  | 'Posts.Get'
+  | 'Posts.Audience'
+  | 'Encounters.List'
+  | 'Feed.List'
+  | 'Files.List'
+  | 'Files.Shared'
+  | 'Files.Openable'
+  | 'Friends.Rules'
+  | 'Friends.List'
+  | 'Friends.Requests'
   | 'Groups.Get'
   | 'Groups.Members'
   | 'Groups.AddedBy'
@@ -1004,10 +1033,6 @@ export type Query =
   | 'Places.Own'
   | 'Polls.List'
   | 'Polls.Voters'
-  | 'Posts.List'
-  | 'Posts.OfPerson'
-  | 'Posts.Get'
-  | 'Posts.Audience'
   | 'Privacy.Get'
   | 'Privacy.Exceptions'
   | 'Privacy.Explain'
@@ -1086,15 +1111,16 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
+  GatheringChanged: GatheringChanged;
+  AttendanceChanged: AttendanceChanged;
+  CalendarsChanged: CalendarsChanged;
+  PostChanged: PostChanged;
   EncountersChanged: EncountersChanged;
   FileHeld: FileHeld;
   ObjectDiscarded: ObjectDiscarded;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
   FriendTagged: FriendTagged;
-  GatheringChanged: GatheringChanged;
-  AttendanceChanged: AttendanceChanged;
-  CalendarsChanged: CalendarsChanged;
   CustomRolesChanged: CustomRolesChanged;
   OwnRightsChanged: OwnRightsChanged;
   JoinRequestsChanged: JoinRequestsChanged;
@@ -1125,7 +1151,6 @@ export interface Events {
   PlaceChanged: PlaceChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
-  PostChanged: PostChanged;
   StatusChanged: StatusChanged;
   PrivacyChanged: PrivacyChanged;
   PersonBlocked: PersonBlocked;
@@ -1163,8 +1188,8 @@ export type Signal =
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
-  | 'EncountersChanged'
   | 'AttendanceChanged'
+  | 'EncountersChanged'
   | 'OwnRightsChanged'
   | 'JoinRequestsChanged'
   | 'LiveMoved'
@@ -2285,7 +2310,7 @@ export interface CreateChannelRequest {
   request_id: string;
   name?: string;
   description?: string;
-  /** Anybody who knows the id of the channel may subscribe. */
+  /** Anybody may subscribe, and can find it (see Discovery) if its owner is an adult. */
   public?: boolean;
   /** Posts show who wrote them. */
   signatures?: boolean;
@@ -3425,358 +3450,6 @@ export interface DirectOpened {
   user_ids?: string[];
 }
 
-export interface ReportMeetingsRequest {
-  /** Six hours: Unix seconds / 21,600. */
-  part?: number;
-  /** 16 bytes each. */
-  words?: string[];
-}
-
-export type ReportMeetingsResponse = Record<string, never>;
-
-export interface ListEncountersRequest {
-  cursor?: string;
-}
-
-export interface ListEncountersResponse {
-  /** The caller can turn encounters on: this server has them, and they are no minor. */
-  offered?: boolean;
-  on?: boolean;
-  /** In no order that means anything. */
-  people?: MetPerson[];
-  /** Of the next page; empty: there is none. */
-  cursor?: string;
-}
-
-export interface MetPerson {
-  user_id?: string;
-  /** In which they have met. Where that was, only the caller's phone can remember. */
-  part?: number;
-  /** The caller has. */
-  waved?: boolean;
-  /** The other person has, too. */
-  both?: boolean;
-}
-
-export interface WaveRequest {
-  user_id?: string;
-}
-
-export interface WaveResponse {
-  both?: boolean;
-}
-
-export interface ForgetEncounterRequest {
-  user_id?: string;
-}
-
-export type ForgetEncounterResponse = Record<string, never>;
-
-/**
- * EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
- * would show which two people have met. So ask again after each connection.
- */
-export type EncountersChanged = Record<string, never>;
-
-export interface BeginFileRequest {
-  request_id?: string;
-  bytes?: number;
-  /** Only its last part is kept. Others see it only if the file is sent as a document. */
-  name?: string;
-  /**
-   * The media type that the file should have. One that claims to be a picture, a sound or a film, and is
-   * none, is refused at its end.
-   */
-  mime?: string;
-  /** Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document. */
-  original?: boolean;
-}
-
-export interface BeginFileResponse {
-  ref?: string;
-  /** Unix milliseconds. By then it has to be complete and sent. */
-  until?: number;
-}
-
-export interface ListFilesRequest {
-  cursor?: string;
-  limit?: number;
-}
-
-export interface ListFilesResponse {
-  files?: FileItem[];
-  /** For the next page; empty: there is none. */
-  cursor?: string;
-  used_bytes?: number;
-  quota_bytes?: number;
-  max_file_bytes?: number;
-}
-
-export interface FileItem {
-  ref?: string;
-  name?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  state?: OwnFileState;
-  bytes?: number;
-  kind?: FileFactsKind;
-  mime?: string;
-}
-
-export interface DeleteFileRequest {
-  request_id?: string;
-  ref?: string;
-}
-
-export type DeleteFileResponse = Record<string, never>;
-
-/**
- * A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
- * For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
- */
-export interface FilePlace {
-  ref?: string;
-  /** With user_id: a group that both are in, as in People.Get. */
-  conversation_id?: number;
-  seq?: number;
-  user_id?: string;
-}
-
-export interface LinkFileRequest {
-  file?: FilePlace;
-}
-
-export interface LinkFileResponse {
-  /** On this server, with its query. Add "&size=small" or "&size=medium" for a thumbnail. */
-  path?: string;
-}
-
-export interface SharedFilesRequest {
-  conversation_id: number;
-  /** A seq; 0: from the latest on. */
-  before?: number;
-  limit?: number;
-}
-
-export interface SharedFilesResponse {
-  events?: Event[];
-  /** For the next page, also if this one is empty; 0: there is none. */
-  before?: number;
-}
-
-export interface OpenOnceRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-}
-
-export interface OpenOnceResponse {
-  /** How long this device can fetch the picture. */
-  seconds?: number;
-}
-
-export interface OpenableRequest {
-  conversation_id: number;
-  seq?: number;
-}
-
-export interface OpenableResponse {
-  yes?: boolean;
-}
-
-/**
- * FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
- * has accepted it. It comes again whenever the scanner is asked again.
- */
-export interface FileHeld {
-  ref?: string;
-}
-
-/** ObjectDiscarded says that no file needs these bytes any more. Only the server itself gets it. */
-export interface ObjectDiscarded {
-  object?: string;
-}
-
-export type FileFactsKind =
-  | 'DOCUMENT'
-  | 'PICTURE'
-  | 'SOUND'
-  | 'FILM';
-
-export type OwnFileState =
-  | 'UPLOADING'
-  | 'READY'
-  /** The scanner has not answered yet. */
-  | 'HELD'
-  /** By the scanner. Its bytes are gone. */
-  | 'REFUSED';
-
-export interface FriendRulesRequest {
-  user_id: string;
-}
-
-export interface FriendRulesResponse {
-  rule?: FriendRulesRule;
-  questions?: string[];
-}
-
-export interface SetFriendRulesRequest {
-  /**
-   * Use a random id: the server stores a short hash of the request for a day, with which answers
-   * could be guessed by somebody who knows the id and has the server's disk.
-   */
-  request_id?: string;
-  rule?: FriendRulesRule;
-  /** From 1 to 3 for ANSWER and REVIEW, else none. */
-  questions?: FriendQuestion[];
-}
-
-export interface FriendQuestion {
-  /** At most 100 characters. */
-  question?: string;
-  /**
-   * Only for ANSWER: the right answer, at most 100 characters. It is compared without regard to
-   * case and spaces, and no method returns it.
-   */
-  answer?: string;
-}
-
-export type SetFriendRulesResponse = Record<string, never>;
-
-export interface AskFriendRequest {
-  request_id?: string;
-  user_id?: string;
-  /** Who is asking, and why; at most 100 characters. */
-  text?: string;
-  /** One for each question of the person. */
-  answers?: string[];
-}
-
-export interface AskFriendResponse {
-  /**
-   * An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
-   * refuses further ones (too_large).
-   */
-  wrong?: boolean;
-}
-
-export interface AcceptFriendRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type AcceptFriendResponse = Record<string, never>;
-
-export interface DeclineFriendRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type DeclineFriendResponse = Record<string, never>;
-
-export interface WithdrawFriendRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type WithdrawFriendResponse = Record<string, never>;
-
-export interface RemoveFriendRequest {
-  request_id?: string;
-  user_id?: string;
-}
-
-export type RemoveFriendResponse = Record<string, never>;
-
-export interface TagFriendRequest {
-  request_id?: string;
-  user_id?: string;
-  starred?: boolean;
-  /** At most 10, each of at most 32 characters: "family". */
-  tags?: string[];
-}
-
-export type TagFriendResponse = Record<string, never>;
-
-export interface ListFriendsRequest {
-  /** From the previous page; empty: the first. */
-  cursor?: string;
-  /** The profile's page size is the default and the maximum. */
-  limit?: number;
-}
-
-export interface ListFriendsResponse {
-  /** In the order of their user numbers. */
-  friends?: Friend[];
-  /** Empty: this is the last page. */
-  cursor?: string;
-}
-
-export interface ListFriendRequestsRequest {
-  /** From the previous page; empty: the first. */
-  cursor?: string;
-  /** The profile's page size is the default and the maximum. */
-  limit?: number;
-}
-
-export interface ListFriendRequestsResponse {
-  /** In the order of their user numbers. */
-  requests?: PendingFriend[];
-  /** Empty: this is the last page. */
-  cursor?: string;
-}
-
-export type FriendChangedState =
-  | 'STATE_UNSPECIFIED'
-  | 'NO_FRIEND'
-  /** The user has sent them a request. */
-  | 'ASKED'
-  /** They have sent the user a request: Requests returns it. */
-  | 'ASKS_YOU'
-  | 'FRIEND';
-
-/** FriendChanged tells the user's devices what somebody is to them now. */
-export interface FriendChanged {
-  user_id?: string;
-  state?: FriendChangedState;
-}
-
-/** FriendRulesChanged tells the user's devices to get their rules again. */
-export type FriendRulesChanged = Record<string, never>;
-
-/** FriendTagged tells the user's devices that a friend has another star or other tags: List returns them. */
-export interface FriendTagged {
-  user_id?: string;
-}
-
-export type FriendRulesRule =
-  /** CONFIRM, the default. */
-  | 'RULE_UNSPECIFIED'
-  /** Everybody who asks. */
-  | 'AT_ONCE'
-  /** Everybody whom the user accepts. */
-  | 'CONFIRM'
-  /** Everybody who answers all questions right. */
-  | 'ANSWER'
-  /** Everybody whom the user accepts after reading their answers. */
-  | 'REVIEW'
-  /** Nobody new. */
-  | 'NEVER';
-
-/** A PendingFriend is somebody who has asked the user, or whom the user has asked. */
-export interface PendingFriend {
-  user_id?: string;
-  /** By the user; false: they have received it. */
-  sent?: boolean;
-  /** Unix milliseconds. */
-  at?: number;
-  /** When the request ends, in Unix milliseconds. */
-  until?: number;
-  text?: string;
-  /** To the user's questions. */
-  answers?: string[];
-}
-
 export type RepetitionEvery =
   | 'EVERY_UNSPECIFIED'
   | 'DAY'
@@ -4108,6 +3781,594 @@ export interface AttendanceChanged {
 
 /** CalendarsChanged tells the user's devices to list their calendars again. */
 export type CalendarsChanged = Record<string, never>;
+
+/** A PostItem is a post as one reader sees it. */
+export interface PostItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of the author; empty: they were erased, or the app has sent it. */
+  by?: string;
+  /** Of the author in the tribe. Only members see it. */
+  role?: Role;
+  content?: Content;
+  /** Unix milliseconds; 0: never. */
+  edited_at?: number;
+  /** Only the author sees who was chosen. */
+  readers?: Readers;
+  likes?: number;
+  /** By the caller. */
+  liked?: boolean;
+  /** Their number, with those that the caller may not read. */
+  comments?: number;
+  /** Up to two of the latest comments, the older one first. */
+  latest?: CommentItem[];
+  comments_closed?: boolean;
+  /** User id of the owner, if it is on the page of a person. */
+  page_of?: string;
+  /** Name of the tribe, if it is in one. */
+  tribe?: string;
+  /** How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %. */
+  views?: number;
+}
+
+export interface ListPostsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default, and 50 the maximum. */
+  limit?: number;
+  /** Only posts with a text entity of the type "hashtag" that covers this word. Case and "#" do not matter. */
+  hashtag?: string;
+}
+
+export interface PostsOfPersonRequest {
+  user_id: string;
+  /** As in ListPostsRequest. */
+  cursor?: string;
+  limit?: number;
+  hashtag?: string;
+}
+
+/**
+ * ListPostsResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
+ * Whoever may read nothing here gets an empty list, as for a conversation that does not exist.
+ */
+export interface ListPostsResponse {
+  posts?: PostItem[];
+  cursor?: string;
+}
+
+export interface GetPostRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface GetPostResponse {
+  post?: PostItem;
+}
+
+export interface PostAudienceRequest {
+  conversation_id: number;
+}
+
+/** PostAudienceResponse has the audiences that the caller can choose, the widest first. */
+export interface PostAudienceResponse {
+  audiences?: AudienceItem[];
+}
+
+export interface AudienceItem {
+  kind?: ReadersKind;
+  /** At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too. */
+  at_most?: number;
+}
+
+/** ChangePostRequest changes only the fields that are set. */
+export interface ChangePostRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** Fewer readers also take back the copies that were forwarded from a page. */
+  readers?: Readers;
+  comments_closed?: boolean;
+}
+
+export type ChangePostResponse = Record<string, never>;
+
+export interface ViewPostsRequest {
+  conversation_id: number;
+  /** At most 20. Those of posts that the caller may not read are ignored. */
+  seqs?: number[];
+}
+
+export type ViewPostsResponse = Record<string, never>;
+
+/**
+ * PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
+ * delete your copy if you may not.
+ */
+export interface PostChanged {
+  /** Seq of the post. */
+  seq?: number;
+}
+
+export type DiscoveredKind =
+  | 'KIND_UNSPECIFIED'
+  | 'TRIBE'
+  | 'CHANNEL'
+  | 'GATHERING'
+  | 'PAGE'
+  /** Posts are only recommended. */
+  | 'POST';
+
+/** Discovered is something that a stranger can find. */
+export interface Discovered {
+  kind?: DiscoveredKind;
+  /** Of a gathering or a post: that of its tribe. A page has none. */
+  conversation_id?: number;
+  /** Of a gathering: its title. */
+  name?: string;
+  /** Of a tribe or a channel: its first 200 characters. */
+  description?: string;
+  /** Of a tribe. */
+  tags?: string[];
+  /** Of a tribe, as in Tribes.Get. */
+  cover?: Image;
+  /** An H3 cell: the home of a tribe, or the area of a gathering. */
+  area?: string;
+  /** Of a tribe or a channel. */
+  members?: number;
+  join_rule?: JoinRule;
+  /** The caller is in the conversation. */
+  joined?: boolean;
+  /** Of a post, or of that of a gathering. */
+  seq?: number;
+  post?: PostItem;
+  /** Its next date. */
+  gathering?: GatheringItem;
+  /** Whose page it is. */
+  person?: PersonItem;
+}
+
+export interface DiscoverRequest {
+  /**
+   * Each word must begin a word of the name, the tags or the description. Of a long description only about the first
+   * hundred words are found, and a single letter finds only itself.
+   */
+  words?: string;
+  /** A whole tag of a tribe. Its gatherings have it, too. */
+  tag?: string;
+  /** An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it. */
+  district?: string;
+  /** Absent: all kinds. */
+  kind?: DiscoveredKind;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default and the maximum. */
+  limit?: number;
+}
+
+/**
+ * DiscoverResponse may contain fewer results than the limit, or none. Only an empty cursor means that there are no more.
+ * What grows or shrinks between two pages may be in both or in neither.
+ */
+export interface DiscoverResponse {
+  found?: Discovered[];
+  cursor?: string;
+}
+
+export interface RecommendRequest {
+  /** Where the caller is, as in DiscoverRequest; empty: they do not say. */
+  district?: string;
+}
+
+export interface RecommendResponse {
+  /** At most 20. The reasons take turns. */
+  recommended?: Recommended[];
+}
+
+export type RecommendedReason =
+  | 'REASON_UNSPECIFIED'
+  /** It shares `tag` with the caller's tribe `like`. */
+  | 'SHARED_TAG'
+  /** `tag` is among the caller's interests. */
+  | 'INTEREST'
+  /** It is near the district of the request. */
+  | 'NEAR_YOU'
+  /** It is near the home of the caller's tribe `like`. */
+  | 'NEAR_TRIBE';
+
+export interface Recommended {
+  what?: Discovered;
+  reason?: RecommendedReason;
+  tag?: string;
+  /** The name of a tribe. */
+  like?: string;
+}
+
+export interface DismissRecommendedRequest {
+  conversation_id?: number;
+  /** Of a post or a gathering; 0: the tribe. */
+  seq?: number;
+}
+
+export type DismissRecommendedResponse = Record<string, never>;
+
+export interface ReportMeetingsRequest {
+  /** Six hours: Unix seconds / 21,600. */
+  part?: number;
+  /** 16 bytes each. */
+  words?: string[];
+}
+
+export type ReportMeetingsResponse = Record<string, never>;
+
+export interface ListEncountersRequest {
+  cursor?: string;
+}
+
+export interface ListEncountersResponse {
+  /** The caller can turn encounters on: this server has them, and they are no minor. */
+  offered?: boolean;
+  on?: boolean;
+  /** In no order that means anything. */
+  people?: MetPerson[];
+  /** Of the next page; empty: there is none. */
+  cursor?: string;
+}
+
+export interface MetPerson {
+  user_id?: string;
+  /** In which they have met. Where that was, only the caller's phone can remember. */
+  part?: number;
+  /** The caller has. */
+  waved?: boolean;
+  /** The other person has, too. */
+  both?: boolean;
+}
+
+export interface WaveRequest {
+  user_id?: string;
+}
+
+export interface WaveResponse {
+  both?: boolean;
+}
+
+export interface ForgetEncounterRequest {
+  user_id?: string;
+}
+
+export type ForgetEncounterResponse = Record<string, never>;
+
+/**
+ * EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
+ * would show which two people have met. So ask again after each connection.
+ */
+export type EncountersChanged = Record<string, never>;
+
+export interface ListFeedRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 20 is the default and the maximum. */
+  limit?: number;
+}
+
+/** ListFeedResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more. */
+export interface ListFeedResponse {
+  posts?: PostItem[];
+  cursor?: string;
+  /** Those of these posts. */
+  places?: FeedPlace[];
+  /** The caller is in more places than a feed reads, usually 1,000. Some of the pages that they follow are left out. */
+  partial?: boolean;
+}
+
+export interface FeedPlace {
+  conversation_id?: number;
+  /** What the caller may do there now. */
+  rights?: RightKind[];
+}
+
+export interface BeginFileRequest {
+  request_id?: string;
+  bytes?: number;
+  /** Only its last part is kept. Others see it only if the file is sent as a document. */
+  name?: string;
+  /**
+   * The media type that the file should have. One that claims to be a picture, a sound or a film, and is
+   * none, is refused at its end.
+   */
+  mime?: string;
+  /** Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document. */
+  original?: boolean;
+}
+
+export interface BeginFileResponse {
+  ref?: string;
+  /** Unix milliseconds. By then it has to be complete and sent. */
+  until?: number;
+}
+
+export interface ListFilesRequest {
+  cursor?: string;
+  limit?: number;
+}
+
+export interface ListFilesResponse {
+  files?: FileItem[];
+  /** For the next page; empty: there is none. */
+  cursor?: string;
+  used_bytes?: number;
+  quota_bytes?: number;
+  max_file_bytes?: number;
+}
+
+export interface FileItem {
+  ref?: string;
+  name?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  state?: OwnFileState;
+  bytes?: number;
+  kind?: FileFactsKind;
+  mime?: string;
+}
+
+export interface DeleteFileRequest {
+  request_id?: string;
+  ref?: string;
+}
+
+export type DeleteFileResponse = Record<string, never>;
+
+/**
+ * A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
+ * For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
+ */
+export interface FilePlace {
+  ref?: string;
+  /** With user_id: a group that both are in, as in People.Get. */
+  conversation_id?: number;
+  seq?: number;
+  user_id?: string;
+}
+
+export interface LinkFileRequest {
+  file?: FilePlace;
+}
+
+export interface LinkFileResponse {
+  /** On this server, with its query. Add "&size=small" or "&size=medium" for a thumbnail. */
+  path?: string;
+}
+
+export interface SharedFilesRequest {
+  conversation_id: number;
+  /** A seq; 0: from the latest on. */
+  before?: number;
+  limit?: number;
+}
+
+export interface SharedFilesResponse {
+  events?: Event[];
+  /** For the next page, also if this one is empty; 0: there is none. */
+  before?: number;
+}
+
+export interface OpenOnceRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+}
+
+export interface OpenOnceResponse {
+  /** How long this device can fetch the picture. */
+  seconds?: number;
+}
+
+export interface OpenableRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface OpenableResponse {
+  yes?: boolean;
+}
+
+/**
+ * FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
+ * has accepted it. It comes again whenever the scanner is asked again.
+ */
+export interface FileHeld {
+  ref?: string;
+}
+
+/** ObjectDiscarded says that no file needs these bytes any more. Only the server itself gets it. */
+export interface ObjectDiscarded {
+  object?: string;
+}
+
+export type FileFactsKind =
+  | 'DOCUMENT'
+  | 'PICTURE'
+  | 'SOUND'
+  | 'FILM';
+
+export type OwnFileState =
+  | 'UPLOADING'
+  | 'READY'
+  /** The scanner has not answered yet. */
+  | 'HELD'
+  /** By the scanner. Its bytes are gone. */
+  | 'REFUSED';
+
+export interface FriendRulesRequest {
+  user_id: string;
+}
+
+export interface FriendRulesResponse {
+  rule?: FriendRulesRule;
+  questions?: string[];
+}
+
+export interface SetFriendRulesRequest {
+  /**
+   * Use a random id: the server stores a short hash of the request for a day, with which answers
+   * could be guessed by somebody who knows the id and has the server's disk.
+   */
+  request_id?: string;
+  rule?: FriendRulesRule;
+  /** From 1 to 3 for ANSWER and REVIEW, else none. */
+  questions?: FriendQuestion[];
+}
+
+export interface FriendQuestion {
+  /** At most 100 characters. */
+  question?: string;
+  /**
+   * Only for ANSWER: the right answer, at most 100 characters. It is compared without regard to
+   * case and spaces, and no method returns it.
+   */
+  answer?: string;
+}
+
+export type SetFriendRulesResponse = Record<string, never>;
+
+export interface AskFriendRequest {
+  request_id?: string;
+  user_id?: string;
+  /** Who is asking, and why; at most 100 characters. */
+  text?: string;
+  /** One for each question of the person. */
+  answers?: string[];
+}
+
+export interface AskFriendResponse {
+  /**
+   * An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
+   * refuses further ones (too_large).
+   */
+  wrong?: boolean;
+}
+
+export interface AcceptFriendRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type AcceptFriendResponse = Record<string, never>;
+
+export interface DeclineFriendRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type DeclineFriendResponse = Record<string, never>;
+
+export interface WithdrawFriendRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type WithdrawFriendResponse = Record<string, never>;
+
+export interface RemoveFriendRequest {
+  request_id?: string;
+  user_id?: string;
+}
+
+export type RemoveFriendResponse = Record<string, never>;
+
+export interface TagFriendRequest {
+  request_id?: string;
+  user_id?: string;
+  starred?: boolean;
+  /** At most 10, each of at most 32 characters: "family". */
+  tags?: string[];
+}
+
+export type TagFriendResponse = Record<string, never>;
+
+export interface ListFriendsRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListFriendsResponse {
+  /** In the order of their user numbers. */
+  friends?: Friend[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export interface ListFriendRequestsRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface ListFriendRequestsResponse {
+  /** In the order of their user numbers. */
+  requests?: PendingFriend[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+}
+
+export type FriendChangedState =
+  | 'STATE_UNSPECIFIED'
+  | 'NO_FRIEND'
+  /** The user has sent them a request. */
+  | 'ASKED'
+  /** They have sent the user a request: Requests returns it. */
+  | 'ASKS_YOU'
+  | 'FRIEND';
+
+/** FriendChanged tells the user's devices what somebody is to them now. */
+export interface FriendChanged {
+  user_id?: string;
+  state?: FriendChangedState;
+}
+
+/** FriendRulesChanged tells the user's devices to get their rules again. */
+export type FriendRulesChanged = Record<string, never>;
+
+/** FriendTagged tells the user's devices that a friend has another star or other tags: List returns them. */
+export interface FriendTagged {
+  user_id?: string;
+}
+
+export type FriendRulesRule =
+  /** CONFIRM, the default. */
+  | 'RULE_UNSPECIFIED'
+  /** Everybody who asks. */
+  | 'AT_ONCE'
+  /** Everybody whom the user accepts. */
+  | 'CONFIRM'
+  /** Everybody who answers all questions right. */
+  | 'ANSWER'
+  /** Everybody whom the user accepts after reading their answers. */
+  | 'REVIEW'
+  /** Nobody new. */
+  | 'NEVER';
+
+/** A PendingFriend is somebody who has asked the user, or whom the user has asked. */
+export interface PendingFriend {
+  user_id?: string;
+  /** By the user; false: they have received it. */
+  sent?: boolean;
+  /** Unix milliseconds. */
+  at?: number;
+  /** When the request ends, in Unix milliseconds. */
+  until?: number;
+  text?: string;
+  /** To the user's questions. */
+  answers?: string[];
+}
 
 export interface CreateCustomRoleRequest {
   conversation_id: number;
@@ -5425,107 +5686,6 @@ export interface PollVoted {
 /** PollClosed is sent when a poll takes no more votes. */
 export interface PollClosed {
   /** Seq of the poll's message. */
-  seq?: number;
-}
-
-/** A PostItem is a post as one reader sees it. */
-export interface PostItem {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** User id of the author; empty: they were erased, or the app has sent it. */
-  by?: string;
-  /** Of the author in the tribe. Only members see it. */
-  role?: Role;
-  content?: Content;
-  /** Unix milliseconds; 0: never. */
-  edited_at?: number;
-  /** Only the author sees who was chosen. */
-  readers?: Readers;
-  likes?: number;
-  /** By the caller. */
-  liked?: boolean;
-  /** Their number, with those that the caller may not read. */
-  comments?: number;
-  /** Up to two of the latest comments, the older one first. */
-  latest?: CommentItem[];
-  comments_closed?: boolean;
-  /** User id of the owner, if it is on the page of a person. */
-  page_of?: string;
-  /** Name of the tribe, if it is in one. */
-  tribe?: string;
-}
-
-export interface ListPostsRequest {
-  conversation_id: number;
-  /** From the previous page; empty: the first. */
-  cursor?: string;
-  /** 20 is the default, and 50 the maximum. */
-  limit?: number;
-  /** Only posts with a text entity of the type "hashtag" that covers this word. Case and "#" do not matter. */
-  hashtag?: string;
-}
-
-export interface PostsOfPersonRequest {
-  user_id: string;
-  /** As in ListPostsRequest. */
-  cursor?: string;
-  limit?: number;
-  hashtag?: string;
-}
-
-/**
- * ListPostsResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
- * Whoever may read nothing here gets an empty list, as for a conversation that does not exist.
- */
-export interface ListPostsResponse {
-  posts?: PostItem[];
-  cursor?: string;
-}
-
-export interface GetPostRequest {
-  conversation_id: number;
-  seq?: number;
-}
-
-export interface GetPostResponse {
-  post?: PostItem;
-}
-
-export interface PostAudienceRequest {
-  conversation_id: number;
-}
-
-/** PostAudienceResponse has the audiences that the caller can choose, the widest first. */
-export interface PostAudienceResponse {
-  audiences?: AudienceItem[];
-}
-
-export interface AudienceItem {
-  kind?: ReadersKind;
-  /** At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too. */
-  at_most?: number;
-}
-
-/** ChangePostRequest changes only the fields that are set. */
-export interface ChangePostRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  /** Fewer readers also take back the copies that were forwarded from a page. */
-  readers?: Readers;
-  comments_closed?: boolean;
-}
-
-export type ChangePostResponse = Record<string, never>;
-
-/**
- * PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
- * delete your copy if you may not.
- */
-export interface PostChanged {
-  /** Seq of the post. */
   seq?: number;
 }
 

@@ -75,7 +75,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
         </div>
         <p class="small soft">{channel.value ? t.channelSays : t.groupSays}</p>
         <label class="field"><input autofocus placeholder={t.name} aria-label={t.name} dir="auto" value={name.value} onInput={(e) => { name.value = e.currentTarget.value; }} /></label>
-        <ul class="rows"><Switch name={t.openToAll} hint={t.openToAllSays} on={open.value} set={(on) => { open.value = on; }} /></ul>
+        <ul class="rows"><Switch name={t.openToAll} hint={channel.value ? t.openChannelSays : t.openToAllSays} on={open.value} set={(on) => { open.value = on; }} /></ul>
         <p class="small wrong" role="alert">{refused.value}</p>
         <footer class="ends"><button type="button" class="button" onClick={back}>{t.back}</button><button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>{t.create}</button></footer>
       </form>

@@ -39,7 +39,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
       {now.type !== 'TRIBE' && <>
         <h2>{t.joining}</h2>
         <Rows>
-          <Switch name={t.openToAll} hint={t.openToAllSays} on={now.join_rule === 'OPEN'} set={(on) => change({ join_rule: on ? 'OPEN' : 'INVITED' })} />
+          <Switch name={t.openToAll} hint={channel ? t.openChannelSays : t.openToAllSays} on={now.join_rule === 'OPEN'} set={(on) => change({ join_rule: on ? 'OPEN' : 'INVITED' })} />
           {now.join_rule !== 'OPEN' && <Switch name={say.byRequest} hint={say.byRequestSays} on={now.join_rule === 'BY_REQUEST'} set={(on) => change({ join_rule: on ? 'BY_REQUEST' : 'INVITED' })} />}
           <Switch name={t.oldMessages} hint={t.oldMessagesSays} on={!now.history_hidden} set={(on) => change({ history_hidden: !on })} />
         </Rows>

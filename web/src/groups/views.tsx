@@ -37,10 +37,9 @@ async function ask(conversation_id: number) {
 /** countAgain follows what was viewed now. */
 export const countAgain = (conversation: number) => { for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq); };
 
-/** Views has its place before the number is known, so that nothing moves. For a post that is not for all the server always says 0: see `unlessNone`. */
-export function Views({ conversation, seq, unlessNone }: { conversation: number; seq: number; unlessNone?: boolean }) {
+/** Views has its place before the number is known, so that nothing moves. */
+export function Views({ conversation, seq }: { conversation: number; seq: number }) {
   useEffect(() => want(conversation, seq), [conversation, seq]);
   const n = known(conversation).value.get(seq);
-  if (unlessNone && !n) return null;
   return <span class="views" title={t.viewed}><Icon name="eye" small /><span class="num">{n === undefined ? '' : number(n)}</span><span class="sr"> {t.viewed}</span></span>;
 }

@@ -2,7 +2,6 @@
 
 import { call } from '../api/link.ts';
 import { countAgain } from '../groups/views.tsx';
-import { hasPosts } from '../store/dialog.ts';
 import { isMessage } from '../store/log.ts';
 import { hear } from '../store/sync.ts';
 import { change, dialog, log, me } from '../store/state.ts';
@@ -28,7 +27,7 @@ async function tell() {
       const { unread, mentions } = await call('Receipts.MarkRead', { conversation_id: conversation, seq });
       if (told.get(conversation) === seq) told.delete(conversation);
       change(conversation, (d) => (d.state?.read === seq ? { ...d, state: { ...d.state, unread, mentions } } : d));
-      if (hasPosts(dialog(conversation))) {
+      if (dialog(conversation)?.info?.type === 'CHANNEL') {
         await call('Channels.View', { conversation_id: conversation, seq });
         countAgain(conversation);
       }

@@ -8,6 +8,7 @@ import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
 import { meetings, offered, purpose as nearby } from '../nearby/own.ts';
+import { isMinor } from '../people/age.tsx';
 import { everyPage, mine, type Deed } from '../store/mine.ts';
 import { moment } from '../text/all.ts';
 import { say } from './words.ts';
@@ -29,7 +30,8 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
 }
 
-const forAdults = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings || purpose === 'interests';
+const ofNearby = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings || purpose === 'interests';
+const forAdults = (c: ConsentItem) => ofNearby(c) || c.purpose === 'listed_page' || c.purpose === 'recommendations';
 
 /** WardPurposes are for what the data of a child may be used, one row for each purpose. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (
@@ -40,7 +42,7 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
 );
 
 export function Consents() {
-  const asked = consents.value.filter((c) => !forAdults(c) || offered.value || c.given); // What is given can always be withdrawn.
+  const asked = consents.value.filter((c) => !forAdults(c) || (ofNearby(c) ? offered.value : !isMinor()) || c.given); // What is given can always be withdrawn.
   if (!asked.length) return null;
   const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
     void (on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })).catch(() => {}); // The page shows the server's sentence.

@@ -17,7 +17,7 @@ import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { same } from './activity.ts';
 import { favourites } from './own.ts';
-import { later, toPost, toWall, type Rights } from './parts.tsx';
+import { later, toList, toPost, type Rights } from './parts.tsx';
 import { authorOf, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
 import { say } from './words.ts';
@@ -40,7 +40,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
   const remove = () => {
-    if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toWall(item));
+    if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
     post('Messages.Revoke', { conversation_id, seq }).then(renew).then(refocus, quietly);
   };
   openMenu(at, say.postMenu, [

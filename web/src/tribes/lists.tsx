@@ -27,7 +27,7 @@ export function OwnList({ list }: { list: List }) {
   const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: Seen }[list];
   return (
     <section class="talk opened" aria-label={say.lists[list]}>
-      <header class="bar"><a class="icon up" href={toTribe()} aria-label={t.back}><Icon name="back" /></a><h1 class="who"><span class="cut">{say.lists[list]}</span></h1></header>
+      <header class="bar"><a class="icon up" href={toTribe('all')} aria-label={t.back}><Icon name="back" /></a><h1 class="who"><span class="cut">{say.lists[list]}</span></h1></header>
       <div class="scroll"><div class="wall"><div class="stack"><Shown /></div></div></div>
     </section>
   );

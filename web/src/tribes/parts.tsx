@@ -1,12 +1,13 @@
 // What the screens of tribes and pages share.
 
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, RefObject } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import type { Image, PostItem, RightKind } from '../api/types.gen.ts';
 import { useFile } from '../files/fetch.ts';
 import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { toChat, toTribe } from '../route.ts';
+import { route, toChat, toTribe } from '../route.ts';
 import { refusal } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { t } from '../text/all.ts';
@@ -18,8 +19,13 @@ export type Rights = readonly RightKind[];
 /** media are the types of files that they can put into a post. */
 export const media = (rights: Rights) => (rights.includes('SEND_FILMS') ? 'image/*,video/*' : 'image/*');
 
-/** toPost is the address of a post. That of a page which the person follows opens beside their chats. */
-export const toPost = ({ conversation_id = 0, seq = 0 }: PostItem) => (dialog(conversation_id)?.info?.page_of ? toChat : toTribe)(conversation_id, seq);
+const inFeed = () => route.value.at === 'tribes' && (route.value.path[0] ?? 'feed') === 'feed';
+
+/** toPost is the address of a post. In the feed it opens above the others, and that of a page which the person follows beside their chats. */
+export const toPost = ({ conversation_id = 0, seq = 0 }: PostItem) => (inFeed() ? toTribe('feed', conversation_id, seq) : (dialog(conversation_id)?.info?.page_of ? toChat : toTribe)(conversation_id, seq));
+
+/** toList is where an open post leads back to. */
+export const toList = (item: PostItem) => (inFeed() ? toTribe('feed') : toWall(item));
 
 /** toWall is the address of the posts among which a post stands, or of those with a hashtag. */
 export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string): string {
@@ -61,3 +67,16 @@ export const Whose = ({ id = '', size }: { id?: string; size: number }) =>
 
 export const Nothing = ({ icon, title, says, children }: { icon: IconName; title: string; says?: string; children?: ComponentChildren }) =>
   <div class="nothing"><Icon name={icon} /><h2 dir="auto">{title}</h2>{says && <p class="small soft">{says}</p>}{children}</div>;
+
+/** Edge ends a list, and asks for more when it comes near the screen. */
+export function Edge({ page, more, end: given }: { page?: { cursor?: string }; more: () => unknown; end?: RefObject<HTMLDivElement | null> }) {
+  const own = useRef<HTMLDivElement>(null);
+  const end = given ?? own;
+  useEffect(() => {
+    if (!page?.cursor) return;
+    const watch = new IntersectionObserver((all) => { if (all.at(-1)!.isIntersecting) { watch.disconnect(); void more(); } }, { root: end.current!.closest('.scroll'), rootMargin: '100% 0px' });
+    watch.observe(end.current!);
+    return () => watch.disconnect();
+  }, [page]);
+  return <div class="edge-of" ref={end} />;
+}

@@ -7,7 +7,6 @@ import { call } from '../api/link.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
 import { captionOf, itemsOf, refOf } from '../files/content.ts';
 import { Carried } from '../files/frame.tsx';
-import { Views } from '../groups/views.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
@@ -26,6 +25,7 @@ import { activity, same } from './activity.ts';
 import { shifts, useAsked, useAuthors } from './asked.ts';
 import { favourites } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
+import { useViewed } from './viewed.ts';
 import { say } from './words.ts';
 
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
@@ -64,13 +64,14 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
   useAuthors(conversation_id, [item, ...item.latest ?? []]);
+  const viewed = useViewed(item);
   const kept = favourites.value.some((f) => same(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
     later(import('./actions.tsx'), (m) => m[which](at, back, item, rights, renew));
   };
   return (
-    <article class="card posted" aria-label={say.postBy(authorOf(item))} {...reachable}>
+    <article class="card posted" ref={viewed} aria-label={say.postBy(authorOf(item))} {...reachable}>
       {pinned && <p class="where small"><Icon name="pin" small />{t.pinned}</p>}
       {away && item.tribe && <p class="where small"><Icon name="tribes" small /><a class="cut" dir="auto" href={toWall(item)}>{item.tribe}</a></p>}
       <Author item={item}><button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}><Icon name="more" /></button></Author>
@@ -80,7 +81,7 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
         {!children && <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}><Icon name="chats" />{comments > 0 && number(comments)}</a>}
         <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}><Icon name="share" />{say.share}</button>
         <span class="grow" />
-        {item.page_of && dialog(conversation_id) && <span class="small faint"><Views conversation={conversation_id} seq={seq} unlessNone /></span>}
+        {item.views && <span class="small faint num seen-by">{say.views(item.views)}</span>}
         <button class="button hushed" aria-label={say.favourite} title={say.favourite} aria-pressed={kept} onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}><Icon name="star" /></button>
       </footer>
       {children ?? <Glance item={item} />}

@@ -19,7 +19,7 @@ import { activity, same } from './activity.ts';
 import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './asked.ts';
 import { useField } from './field.tsx';
 import { browsed } from './own.ts';
-import { Nothing, sentence, toWall, Whose, type Rights } from './parts.tsx';
+import { Nothing, sentence, toList, Whose, type Rights } from './parts.tsx';
 import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
 import { say } from './words.ts';
 
@@ -79,7 +79,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   return (
     <div class="layer one-post">
       <header class="bar">
-        <a class="icon" ref={back} href={toWall(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
+        <a class="icon" ref={back} href={toList(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
         <h1 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h1>
       </header>
       <div class="scroll"><div class="wall"><div class="stack">

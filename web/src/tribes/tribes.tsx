@@ -1,6 +1,7 @@
 // The screen of tribes: on the left the person's tribes, or the one that is open; on the right what they have chosen.
 //
 // After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its gathering>, <id>/<part>, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
+// Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
 
 import { oneStop } from '../look/arrows.ts';
 import { Face } from '../look/face.tsx';
@@ -19,6 +20,9 @@ import { say } from './words.ts';
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
 
+export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe' } as const;
+export type Stream = keyof typeof streams;
+
 const found = () => later(import('./found.tsx'), (m) => m.found());
 
 export function Tribes() {
@@ -30,7 +34,10 @@ export function Tribes() {
       <Home at={first} />
       {first === 'of' && part ? <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
         : Object.hasOwn(lists, first) ? <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
-          : <section class="talk empty"><Welcome /></section>}
+          : first === 'discover' ? <Lazy key={first} load={() => import('../feed/discover.tsx')} what="Discover" props={{ tag: part || undefined }} />
+            : first === 'recommended' ? <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
+              : first === 'all' ? <section class="talk empty"><Welcome /></section>
+                : <Lazy key="feed" load={() => import('../feed/feed.tsx')} what="Feed" props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }} />}
     </>
   );
 }
@@ -42,6 +49,9 @@ export function Home({ at }: { at?: string }) {
     <section class="side" aria-label={t.tribes}>
       <header class="bar"><h1 class="grow">{t.tribes}</h1><button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}><Icon name="plus" /></button></header>
       <div class="scroll">
+        <nav class="menu streaming" aria-label={say.streamsTitle}>
+          {(Object.keys(streams) as Stream[]).map((to) => <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}><Icon name={streams[to]} /><span class="grow cut">{say.streams[to]}</span></a>)}
+        </nav>
         {tribes.value.length ? <ul class="dialogs" {...oneStop}>{tribes.value.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}</ul>
           : <><p class="small soft none-yet">{say.noTribes}</p><div class="on-phone"><Welcome /></div></>}
         <nav class="menu yours" aria-label={say.yours}>
@@ -74,7 +84,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
   );
 }
 
-function Welcome() {
+export function Welcome() {
   const some = tribes.value.length > 0;
   return (
     <div class="welcome">
@@ -82,6 +92,7 @@ function Welcome() {
       <h2>{some ? say.chooseTribe : say.findPeople}</h2>
       <p class="soft">{say.whatATribeIs}</p>
       <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>{say.found}</button>
+      <a class="button" href={toTribe('discover')}>{say.findTribes}</a>
       {!some && <p class="small faint">{say.orByLink}</p>}
     </div>
   );

@@ -15,7 +15,7 @@ import { saidIn } from '../store/said.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { shifts, useHeard, useListed, useWaiting } from './asked.ts';
-import { later, media, Nothing, toWall, type Rights } from './parts.tsx';
+import { Edge, later, media, Nothing, toWall, type Rights } from './parts.tsx';
 import { Kept, Unsent } from './post.tsx';
 import type { Begin } from './write.tsx';
 import { say } from './words.ts';
@@ -44,12 +44,6 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
   last.current = opened ?? last.current;
   useEffect(() => { if (d && open.value && !hashtag) void askPins(conversation); }, [Boolean(d), open.value]);
   useEffect(() => { if (d && list && !hashtag && !opened && !fresh.n) seen(conversation, d.state?.head ?? 0); }, [d?.state?.head, d?.state?.unread, list, opened, fresh.n]);
-  useEffect(() => {
-    if (!list?.page.cursor) return;
-    const watch = new IntersectionObserver((all) => { if (all.at(-1)!.isIntersecting) { watch.disconnect(); void more(); } }, { root: end.current!.closest('.scroll'), rootMargin: '100% 0px' });
-    watch.observe(end.current!);
-    return () => watch.disconnect();
-  }, [list]);
   const one = (seq: number) => {
     const listed = posts.find((p) => p.seq === seq);
     return <Kept key={seq} conversation={listed?.conversation_id ?? conversation} seq={seq} listed={listed} rights={rights} pinned={pinned.includes(seq)} closed={opened ? undefined : last.current} />;
@@ -70,7 +64,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
       {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
         <Nothing icon={hashtag ? 'search' : 'write'} title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts} says={hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead} />
       )}
-      <div class="edge-of" ref={end} />
+      <Edge page={list?.page} more={more} end={end} />
     </>
   );
 }

@@ -51,6 +51,8 @@ export const en = {
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
     encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
     interests: { name: 'Your interests, for people nearby', says: 'To show you and them which interests you share. If this is off, your interests are deleted.' },
+    listed_page: { name: 'Your page, for strangers to find', says: 'To let adults find it by your name, and by what everybody can read about you. If this is off, nobody finds it so.' },
+    recommendations: { name: 'Recommendations', says: 'To recommend public tribes, events and posts, by the tags and areas of your tribes and by your interests. If this is off, what was kept for them is deleted.' },
     live_location: { name: 'Your live location', says: 'To show those in a chat where you are, for as long as you choose. If this is off, every live location of yours ends at once.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
     push: { name: 'Notifications', says: 'To send them to your devices, through the service of their maker. If this is off, none of your devices gets any.' },

@@ -129,6 +129,7 @@ export const en = {
   create: 'Create',
   openToAll: 'Open to all',
   openToAllSays: 'Whoever has the link can join',
+  openChannelSays: 'Anybody can find it and subscribe',
   invitePeople: 'Invite people',
   inviteLink: 'Invitation link',
   copied: 'Copied',

@@ -119,6 +119,7 @@ export const ru: Later = {
   create: 'Создать',
   openToAll: 'Для всех',
   openToAllSays: 'Вступить может любой, у кого есть ссылка',
+  openChannelSays: 'Любой может найти его и подписаться',
   invitePeople: 'Пригласить людей',
   inviteLink: 'Ссылка-приглашение',
   copied: 'Скопировано',

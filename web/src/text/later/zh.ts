@@ -117,6 +117,7 @@ export const zh: Later = {
   create: '创建',
   openToAll: '对所有人开放',
   openToAllSays: '有链接的人都可以加入',
+  openChannelSays: '任何人都可以找到并订阅',
   invitePeople: '邀请成员',
   inviteLink: '邀请链接',
   copied: '已复制',

@@ -1,4 +1,5 @@
-package search
+// Package wording cuts texts into terms, and compares them with what somebody has typed.
+package wording
 
 import (
 	"slices"
@@ -14,25 +15,32 @@ import (
 // maxTermBytes is where a term is cut. 64: longer words are hashes and keys, and their beginning finds them.
 const maxTermBytes = 64
 
-// A terms has the terms of a text. It can be used again for the next one, and then allocates nothing.
-type terms struct {
+// A Terms has the terms of a text. It can be used again for the next one, and then allocates nothing.
+type Terms struct {
 	bytes []byte // of all terms
 	all   []term
 }
 
 type term struct {
 	begin, end int // in terms.bytes
-	span
+	Span
 	unspaced bool
 }
 
-// A span is a range of bytes in a text.
-type span struct{ from, to int }
+// A Span is a range of bytes in a text.
+type Span struct{ From, To int }
 
-func (ts *terms) at(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].end] }
+// Len returns the number of terms.
+func (ts *Terms) Len() int { return len(ts.all) }
 
-// split finds the terms of a text.
-func (ts *terms) split(text string) {
+// Unspaced reports whether a term is of a script without spaces.
+func (ts *Terms) Unspaced(i int) bool { return ts.all[i].unspaced }
+
+// At returns a term. It is valid until the next Split.
+func (ts *Terms) At(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].end] }
+
+// Split finds the terms of a text.
+func (ts *Terms) Split(text string) {
 	ts.bytes, ts.all = ts.bytes[:0], ts.all[:0]
 	last := between
 	for i := 0; i < len(text); {
@@ -40,7 +48,7 @@ func (ts *terms) split(text string) {
 		if r >= utf8.RuneSelf {
 			r, size = compose(text[i:])
 		}
-		class, at := classOf(r), span{i, i + size}
+		class, at := classOf(r), Span{i, i + size}
 		switch i += size; {
 		case class == silent && last != between, class == letter && last == letter:
 			ts.extend(r, class, at)
@@ -51,7 +59,7 @@ func (ts *terms) split(text string) {
 				ts.bytes = fold(ts.bytes, r, class)
 				ts.all[len(ts.all)-1].end = len(ts.bytes)
 			}
-			ts.all = append(ts.all, term{begin: len(ts.bytes), span: at, unspaced: class == unspaced})
+			ts.all = append(ts.all, term{begin: len(ts.bytes), Span: at, unspaced: class == unspaced})
 			ts.extend(r, class, at)
 			last = class
 		}
@@ -74,12 +82,12 @@ func compose(text string) (r rune, size int) {
 }
 
 // extend adds a character to the last term.
-func (ts *terms) extend(r rune, class class, at span) {
+func (ts *Terms) extend(r rune, class class, at Span) {
 	t := &ts.all[len(ts.all)-1]
 	if class != silent && len(ts.bytes)-t.begin < maxTermBytes {
 		ts.bytes = fold(ts.bytes, r, class)
 	}
-	t.end, t.to = len(ts.bytes), at.to
+	t.end, t.To = len(ts.bytes), at.To
 }
 
 // A class says what a character does in a text.

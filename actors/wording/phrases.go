@@ -1,4 +1,4 @@
-package search
+package wording
 
 import (
 	"bytes"
@@ -19,38 +19,38 @@ const (
 	leastForgiven = 4
 )
 
-// A manner says how loosely words are compared.
-type manner struct {
-	names   bool // each word finds all that begin with it
-	forgive bool // and those that are one typo away
+// A Manner says how loosely words are compared.
+type Manner struct {
+	Names   bool // each word finds all that begin with it
+	Forgive bool // and those that are one typo away
 }
 
-// A phrases is what somebody looks for. A text must have all of them.
-type phrases struct {
+// A Phrases is what somebody looks for. A text must have all of them.
+type Phrases struct {
 	all   []phrase
-	text  terms // of the text that was looked at last
-	stems stems // of that text only: what a hidden one has must not change what is found
+	text  Terms // of the text that was looked at last
+	stems Stems // of that text only: what a hidden one has must not change what is found
 }
 
 // A phrase has words that must stand together: those in quotation marks, and those that were typed without a space, as in "wi-fi".
-type phrase []word
+type phrase []Word
 
-// A word finds terms. The index has terms as they were written, and stems are only computed here: so the index costs less, and a
+// A Word finds terms. The index has terms as they were written, and stems are only computed here: so the index costs less, and a
 // better stemmer needs no new one. All terms that a word finds begin with its first letter, and so are in one row of each block.
-type word struct {
-	term    []byte
+type Word struct {
+	Term    []byte
 	begins  bool   // it also finds longer terms
 	stem    string // it also finds terms with this stem; empty: none
 	root    []byte // all of these begin so
 	forgive bool
 }
 
-// parsePhrases returns the phrases that somebody has typed.
-func parsePhrases(typed string, m manner) (*phrases, error) {
+// Parse returns the phrases that somebody has typed.
+func Parse(typed string, m Manner) (*Phrases, error) {
 	if len(typed) > utf8.UTFMax*maxSoughtChars || utf8.RuneCountInString(typed) > maxSoughtChars || len(strings.Fields(typed)) > maxSoughtWords {
 		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxSoughtWords, maxSoughtChars)
 	}
-	p := &phrases{stems: stems{map[string]string{}, maxTextStems}}
+	p := &Phrases{stems: Stems{most: maxTextStems}}
 	for i, part := range strings.Split(strings.Map(plainQuotes, typed), `"`) {
 		if i%2 == 1 {
 			p.add(part, nil)
@@ -71,18 +71,18 @@ func plainQuotes(r rune) rune {
 }
 
 // add adds a phrase. Its last word is compared in a manner, unless that is nil.
-func (p *phrases) add(text string, m *manner) {
-	p.text.split(text)
+func (p *Phrases) add(text string, m *Manner) {
+	p.text.Split(text)
 	var words phrase
 	for i, t := range p.text.all {
-		w := word{term: bytes.Clone(p.text.at(i))}
-		switch letters := utf8.RuneCount(w.term); {
+		w := Word{Term: bytes.Clone(p.text.At(i))}
+		switch letters := utf8.RuneCount(w.Term); {
 		case t.unspaced:
 			w.begins = true // In the text, the last character may be followed by another one.
 		case m != nil && i == len(p.text.all)-1:
-			w.begins, w.forgive = m.names || letters >= leastBegun, m.forgive && letters >= leastForgiven && !bytes.ContainsAny(w.term, "0123456789")
-			if !m.names && letters >= leastBegun {
-				w.stem = stemOf(w.term)
+			w.begins, w.forgive = m.Names || letters >= leastBegun, m.Forgive && letters >= leastForgiven && !bytes.ContainsAny(w.Term, "0123456789")
+			if !m.Names && letters >= leastBegun {
+				w.stem = stemOf(w.Term)
 				w.root = rootOf(w.stem)
 			}
 		}
@@ -93,8 +93,16 @@ func (p *phrases) add(text string, m *manner) {
 	}
 }
 
-// weight returns about how many times as long as one word the phrases take for a text.
-func (p *phrases) weight() uint64 {
+// Words returns the words of all phrases.
+func (p *Phrases) Words() (words []Word) {
+	for _, phrase := range p.all {
+		words = append(words, phrase...)
+	}
+	return words
+}
+
+// Weight returns about how many times as long as one word the phrases take for a text.
+func (p *Phrases) Weight() uint64 {
 	words := 0
 	for _, phrase := range p.all {
 		words += len(phrase)
@@ -102,53 +110,54 @@ func (p *phrases) weight() uint64 {
 	return uint64(1 + words/4)
 }
 
-// forgives reports whether a typo is forgiven in any word.
-func (p *phrases) forgives() bool {
+// Forgives reports whether a typo is forgiven in any word.
+func (p *Phrases) Forgives() bool {
 	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].forgive })
 }
 
-// in returns where a text has the phrases, in the order of the text, and whether it has all of them.
-func (p *phrases) in(text string) (found []span, all bool) {
+// In returns where a text has the phrases, in the order of the text, and whether it has all of them.
+func (p *Phrases) In(text string) (found []Span, all bool) {
 	if len(p.all) == 0 {
 		return nil, true
 	}
-	p.text.split(text)
+	p.text.Split(text)
 	clear(p.stems.known)
 	for _, words := range p.all {
 		before := len(found)
 		for i := 0; i+len(words) <= len(p.text.all); i++ {
 			if p.at(words, i) {
-				found = append(found, span{p.text.all[i].from, p.text.all[i+len(words)-1].to})
+				found = append(found, Span{p.text.all[i].From, p.text.all[i+len(words)-1].To})
 			}
 		}
 		if len(found) == before {
 			return nil, false
 		}
 	}
-	slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
+	slices.SortFunc(found, func(a, b Span) int { return a.From - b.From })
 	return found, true
 }
 
 // at reports whether the text has a phrase from a term on.
-func (p *phrases) at(words phrase, first int) bool {
+func (p *Phrases) at(words phrase, first int) bool {
 	for i := range words {
-		if !words[i].finds(p.text.at(first+i), &p.stems) {
+		if !words[i].Finds(p.text.At(first+i), &p.stems) {
 			return false
 		}
 	}
 	return true
 }
 
-func (w *word) finds(term []byte, known *stems) bool {
+// Finds reports whether the word finds a term. Without stems it finds all terms with its root.
+func (w *Word) Finds(term []byte, known *Stems) bool {
 	switch {
-	case term[0] != w.term[0]:
+	case term[0] != w.Term[0]:
 		return false
-	case bytes.HasPrefix(term, w.term) && (w.begins || len(term) == len(w.term)):
+	case bytes.HasPrefix(term, w.Term) && (w.begins || len(term) == len(w.Term)):
 		return true
 	case w.stem != "" && bytes.HasPrefix(term, w.root) && known.has(term, w.stem):
 		return true
 	}
-	return w.forgive && oneTypoApart(term, w.term)
+	return w.forgive && oneTypoApart(term, w.Term)
 }
 
 // oneTypoApart reports whether a letter after the first one was left out, added, mistyped or swapped with the next.

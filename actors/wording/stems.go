@@ -1,4 +1,4 @@
-package search
+package wording
 
 import (
 	"strings"
@@ -9,27 +9,33 @@ import (
 	"github.com/blevesearch/snowballstem/russian"
 )
 
-// A stems has the stems that were computed for some terms. Each takes as long as reading stemBytes.
-type stems struct {
+// A Stems has the stems that were computed for some terms.
+type Stems struct {
 	known map[string]string
 	most  int // no other terms have a stem when so many are known; 0: any number
 }
 
+// Len returns the number of stems that were computed.
+func (s *Stems) Len() int { return len(s.known) }
+
 const (
-	stemBytes = 128
+	// StemBytes is how many bytes can be read in the time of one stem.
+	StemBytes = 128
 	// maxTextStems bounds the stems of one text. Only a text that was made for it has so many different words with the root of
 	// the one that is looked for.
 	maxTextStems = 32
 )
 
 // has reports whether a term has a stem. Without stems, it may.
-func (s *stems) has(term []byte, stem string) bool {
+func (s *Stems) has(term []byte, stem string) bool {
 	if s == nil {
 		return true
 	}
 	own, ok := s.known[string(term)]
 	if !ok && (s.most == 0 || len(s.known) < s.most) {
-		own = stemOf(term)
+		if own = stemOf(term); s.known == nil {
+			s.known = map[string]string{}
+		}
 		s.known[string(term)] = own
 	}
 	return own == stem

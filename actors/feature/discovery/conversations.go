@@ -1,0 +1,119 @@
+package discovery
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// listingOf returns the listing of this tribe or channel, or nil if it is not to be found.
+func listingOf(v entity.Viewer) *listing {
+	info := conversation.Of(v)
+	l := &listing{name: info.GetName(), members: info.GetMembers()}
+	switch {
+	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen:
+		return nil
+	case info.Type == pb.Conversation_CHANNEL && info.JoinRule == pb.JoinRule_OPEN:
+		l.kind, l.text = pb.Discovered_CHANNEL, info.Announcement
+	case info.Type == pb.Conversation_TRIBE && isListed(info.Visibility):
+		t, _ := conversation.Tribes.Get(v)
+		l.kind, l.text, l.tags, l.area = pb.Discovered_TRIBE, t.GetDescription(), t.GetTags(), t.GetHome()
+	default:
+		return nil
+	}
+	for key := range conversation.Admins.Scan(v, nil) {
+		if m, _ := conversation.Members.Get(v, pb.MemberKey(key)); m.GetRole() == pb.Role_OWNER {
+			l.holder = m.UserId
+			return l
+		}
+	}
+	return nil
+}
+
+func isListed(visibility pb.Conversation_Visibility) bool {
+	return visibility == pb.Conversation_LISTED || visibility == pb.Conversation_PUBLIC
+}
+
+func keys(v *entity.View, req *pb.ShelfKeysRequest) (*pb.ShelfKeys, error) {
+	return listingAt(v, req.Seq).keys(v), nil
+}
+
+func listingAt(v entity.Viewer, seq uint64) *listing {
+	if seq != 0 {
+		return gatheringListing(v, seq)
+	}
+	return listingOf(v)
+}
+
+func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error) {
+	l := listingAt(v, req.Seq)
+	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) {
+		return nil, errNotListed()
+	}
+	if req.Seq != 0 {
+		return showGathering(v, req.Seq)
+	}
+	found := l.shown()
+	found.ConversationId, found.Members, found.JoinRule = v.Self().ID, l.members, conversation.Of(v).JoinRule
+	_, found.Joined = conversation.Member(v, v.Caller().User)
+	t, _ := conversation.Tribes.Get(v)
+	found.Cover = t.GetCover()
+	return found, nil
+}
+
+// isFit reports whether strangers may be led to what somebody answers for.
+func isFit(v *entity.View, holder string) bool {
+	they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: holder})
+	return err == nil && !they.Minor && !they.Suspended
+}
+
+func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedResponse, error) {
+	seqs := gatheringsAfter(tx, req.After, reviewedAtOnce)
+	for _, seq := range seqs {
+		shelveGathering(tx, seq)
+	}
+	if len(seqs) == reviewedAtOnce {
+		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+	}
+	return &pb.ReviewShelvedResponse{}, changed(tx, req)
+}
+
+// founding leaves the work to the next Step, because a tribe has no settings yet at its first event.
+func founding(tx *entity.Tx, req *pb.CreateTribeRequest) error {
+	if isListed(req.Visibility) {
+		tx.Continue(&pb.ReviewShelvedRequest{})
+	}
+	return nil
+}
+
+// changed runs after an event that is emitted when the rows have changed.
+func changed[E entity.Message](tx *entity.Tx, _ E) error {
+	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
+		shelve(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
+	}
+	return nil
+}
+
+// changes runs before the rows change, so it leaves the work to the next Step.
+func changes[M entity.Message](tx *entity.Tx, _ M) error {
+	if shelved.Has(tx, pb.ShelvedKey{}) {
+		tx.Continue(&pb.ReviewShelvedRequest{})
+	}
+	return nil
+}
+
+// moves runs before somebody comes or goes. So a rank is one member late, and most joins cost only this look.
+func moves[M entity.Message](tx *entity.Tx, _ M) error {
+	if row, ok := shelved.Get(tx, pb.ShelvedKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
+		tx.Continue(&pb.ReviewShelvedRequest{})
+	}
+	return nil
+}
+
+// goes is moves for somebody who may be the last member.
+func goes[M entity.Message](tx *entity.Tx, req M) error {
+	if conversation.Of(tx).GetMembers() == 1 {
+		return changes(tx, req)
+	}
+	return moves(tx, req)
+}

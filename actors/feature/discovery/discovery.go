@@ -1,0 +1,163 @@
+// Package discovery finds tribes, channels, gatherings and pages that are open to strangers, and recommends some of them.
+//
+// listing.go says what can be found and under which keys. conversations.go, gatherings.go and pages.go tell the shelves when that changes, and
+// shelves.go keeps those. discovery.go looks there, and reads each hit from its owner. recommend.go does so for a person's tags and areas.
+package discovery
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is discovery and recommendations.
+var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
+	entity.Command(find),
+	entity.Query(gather),
+	entity.Query(look),
+	entity.Command(file),
+	entity.Verify(pb.Kind_NAME, check),
+
+	entity.Query(keys),
+	entity.Query(show),
+	entity.Command(review),
+	entity.Before(founding),
+	entity.After(changed[*pb.ChannelCreated]),
+	entity.After(changed[*pb.GroupChanged]),
+	entity.After(tribeChanged[*pb.TribeChanged]),
+	entity.After(tribeChanged[*pb.TribeDissolving]),
+	entity.After(tribeChanged[*pb.TribeRestored]),
+	entity.After(changed[*pb.RoleChanged]),
+	entity.After(changed[*pb.AdminsChanged]),
+	entity.After(tribeChanged[*pb.MessagesExpired]),
+	entity.After(postChanged[*pb.GatheringChanged]),
+	entity.After(postChanged[*pb.PostChanged]),
+	entity.After(postChanged[*pb.MessageRevoked]),
+	entity.After(changes[*pb.GroupDissolved]),
+	entity.Before(changes[*pb.ForgetPersonRequest]),
+	entity.Before(moves[*pb.JoinRequest]), // In a channel or a large tribe no event says that somebody has come.
+	entity.Before(moves[*pb.InviteRequest]),
+	entity.Before(moves[*pb.DecideJoinRequestRequest]),
+	entity.Before(goes[*pb.LeaveRequest]),
+	entity.Before(goes[*pb.RemoveRequest]),
+
+	entity.Query(pageKeys),
+	entity.Query(showPage),
+	entity.After(pageChanged[*pb.ProfileChanged]),
+	entity.After(pageChanged[*pb.PrivacyChanged]),
+	entity.After(pageChanged[*pb.FollowersChanged]),
+	entity.After(agreed),
+	entity.After(withdrawn),
+	entity.After(ageChanged),
+	entity.After(erased),
+
+	entity.Command(recommend),
+	entity.Query(pick),
+	entity.Command(dismiss),
+}, Trial: entity.Trial{Values: map[string][]string{
+	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
+}}}
+
+var perMinute = entity.NewCount("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 1, Most: 100_000,
+	In:    map[string]int{"bench": 100_000},
+	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. 30: enough for a person, and slow for whoever copies the directory."})
+
+const (
+	// maxFound is the number of results in a page.
+	maxFound = 20
+	// readAtOnce bounds the hits that a page reads from their owners.
+	readAtOnce = 2 * maxFound
+)
+
+func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if user.Minor(tx) && (req.District != "" || req.Kind == pb.Discovered_GATHERING || req.Kind == pb.Discovered_PAGE) {
+		return nil, entity.Errorf(entity.Denied, "only adults can look for gatherings, for pages, or in an area")
+	}
+	spend(tx)
+	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.Minor(tx)})
+}
+
+func spend(tx *entity.Tx) {
+	most := perMinute.Of(tx)
+	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most), Burst: most, Refusal: "you have searched very often; wait a few seconds"})
+}
+
+// gather goes by the places of entries, which are keyed hashes. So a cursor says nothing of a hit that the caller may not see.
+func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
+	s, err := parseSought(req.Sought)
+	if err != nil {
+		return nil, err
+	}
+	after, ok := entity.SplitCursor(cmp.Or(s.GetCursor(), "0"), 1)
+	if !ok {
+		return nil, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+	}
+	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL}
+	if !req.Minor {
+		kinds = append(kinds, pb.Discovered_GATHERING)
+	}
+	if !req.Minor && s.GetWords() != "" { // There is no list of all people.
+		kinds = append(kinds, pb.Discovered_PAGE)
+	}
+	kinds = slices.DeleteFunc(kinds, func(kind pb.Discovered_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
+	hits, through := hitsOf(v, s, kinds, after[0], readAtOnce)
+	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
+	for i, hit := range hits {
+		found := read(v, hit.What, s.DiscoverRequest)
+		if found == nil {
+			continue
+		}
+		if len(resp.Found) == limit || entity.Weight(resp) > entity.MaxPageBytes/2 {
+			through = hits[i-1].Place
+			break
+		}
+		resp.Found = append(resp.Found, found)
+	}
+	if through != 0 {
+		resp.Cursor = entity.Cursor(through)
+	}
+	return resp, nil
+}
+
+// hitsOf returns the first hits of all shelves after a place, and the place after which there may be more, or 0.
+func hitsOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64, limit int) (hits []*pb.ShelfHit, through uint64) {
+	var each []*pb.ShelfKeys
+	for _, kind := range kinds {
+		each = append(each, &pb.ShelfKeys{Keys: s.keys(v, kind)})
+	}
+	end := uint64(math.MaxUint64)
+	for shelf := range uint32(shelves) {
+		// What is on a damaged shelf is not found.
+		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shelfName(shelf + 1), Any: each, After: after, Limit: uint32(limit)})
+		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
+	}
+	slices.SortFunc(hits, func(a, b *pb.ShelfHit) int { return cmp.Compare(a.Place, b.Place) })
+	hits = slices.CompactFunc(hits, func(a, b *pb.ShelfHit) bool { return a.Place == b.Place }) // It is moving to another shelf.
+	if hits = slices.DeleteFunc(hits, func(hit *pb.ShelfHit) bool { return hit.Place > end }); len(hits) > limit {
+		return hits[:limit], hits[limit-1].Place
+	}
+	if end == math.MaxUint64 {
+		return hits, 0
+	}
+	return hits, end
+}
+
+// read returns a hit as its owner shows it to the caller, or nil.
+func read(v *entity.View, what *pb.Findable, s *pb.DiscoverRequest) *pb.Discovered {
+	var ask entity.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Sought: s}
+	if what.User != 0 {
+		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Sought: s}
+	}
+	found, _ := entity.Ask[*pb.Discovered](v, ask) // An error says that it is not for them.
+	return found
+}
+
+func errNotListed() error { return entity.Errorf(entity.NotFound, "this is not to be found") }

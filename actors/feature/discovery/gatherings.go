@@ -1,0 +1,81 @@
+package discovery
+
+import (
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxKeys hashes.
+const reviewedAtOnce = 20
+
+// gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags and the
+// rank of its tribe.
+func gatheringListing(v entity.Viewer, seq uint64) *listing {
+	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.Stands(v, seq) {
+		return nil
+	}
+	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
+	tribe, post := listingOf(v), v.Event(seq)
+	if tribe == nil || settings.GetKind() != pb.Readers_PUBLIC || post.By == "" {
+		return nil
+	}
+	words := conversation.Words(post.Body.(*pb.MessageSent).Content)
+	return &listing{kind: pb.Discovered_GATHERING, holder: post.By, members: tribe.members, text: words, tags: tribe.tags, area: g.Area}
+}
+
+func showGathering(v *entity.View, seq uint64) (*pb.Discovered, error) {
+	got, err := entity.Ask[*pb.GetGatheringResponse](v, &pb.GetGatheringRequest{ConversationId: v.Self().ID, Seq: seq})
+	if err != nil {
+		return nil, err
+	}
+	g := got.Gathering
+	return &pb.Discovered{Kind: pb.Discovered_GATHERING, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: g.Area, Joined: g.Member, Gathering: g}, nil
+}
+
+// postChanged runs after an event about a post, which may be a gathering.
+func postChanged[E interface {
+	entity.Message
+	GetSeq() uint64
+}](tx *entity.Tx, e E) error {
+	if conversation.Of(tx).GetType() == pb.Conversation_TRIBE {
+		shelveGathering(tx, e.GetSeq())
+	}
+	return nil
+}
+
+func shelveGathering(tx *entity.Tx, seq uint64) {
+	shelve(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
+}
+
+// tribeChanged runs after an event that may concern all gatherings of a tribe.
+func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
+	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
+		return nil
+	}
+	if len(gatheringsAfter(tx, 0, 1)) > 0 {
+		tx.Continue(&pb.ReviewShelvedRequest{})
+	}
+	return changed(tx, e)
+}
+
+// gatheringsAfter returns the seqs of the next gatherings that are on a shelf, or may belong on one.
+func gatheringsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
+	for key := range shelved.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
+		if seqs = append(seqs, key.Post); len(seqs) == most {
+			break
+		}
+	}
+	left := most
+	for key := range conversation.OpenGatherings.ScanAfter(v, nil, pb.OpenGatheringKey{Seq: after}) {
+		if seqs, left = append(seqs, key.Seq), left-1; left == 0 {
+			break
+		}
+	}
+	slices.Sort(seqs)
+	seqs = slices.Compact(seqs)
+	return seqs[:min(len(seqs), most)]
+}

@@ -1,0 +1,200 @@
+package discovery
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/wording"
+	"kith/geo"
+)
+
+const (
+	// maxKeys bounds the keys of a listing: about a hundred words. To replace all of them fits into the smallest Step.
+	maxKeys = 300
+	// maxSoughtKeys bounds the words that are looked up. The others are only compared with the hits.
+	maxSoughtKeys = 4
+	// maxTagBytes bounds the tag of a request. Those of tribes have 30 characters.
+	maxTagBytes = 120
+	// shownChars is how much of a description a result has.
+	shownChars = 200
+)
+
+// A listing is what strangers may know of something now.
+type listing struct {
+	kind    pb.Discovered_Kind
+	holder  string // user id of whoever answers for it
+	members uint32
+	name    string
+	text    string
+	tags    []string
+	area    string
+}
+
+// rankOf orders results: the rank falls by one each time that the members have become four times as many. So whoever makes many
+// things that nobody joins stays behind all that people have joined.
+func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, members)))/2 + 1 }
+
+// keys returns where a listing belongs, which may be nil. All of one holder are on one shelf, which can count them.
+func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
+	if l == nil {
+		return &pb.ShelfKeys{}
+	}
+	all, seen := []uint64{}, map[string]bool{}
+	add := func(sort, text string) {
+		if len(all) < maxKeys && !seen[sort+text] {
+			all, seen[sort+text] = append(all, keyOf(v, l.kind, sort, text)), true
+		}
+	}
+	add("holder", l.holder)
+	add("all", "")
+	for _, district := range districtsAround(l.area) {
+		add("district", district.String())
+	}
+	for _, tag := range l.tags {
+		add("tag", plainTag(tag))
+	}
+	var terms wording.Terms
+	terms.Split(l.words())
+	for i := range terms.Len() {
+		for _, begun := range beginnings(terms.At(i), terms.Unspaced(i)) {
+			add("word", begun)
+		}
+	}
+	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%shelves) + 1, Rank: rankOf(l.members)}
+}
+
+func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
+
+// keyOf returns a keyed hash, so that no shelf has words.
+func keyOf(v entity.Viewer, kind pb.Discovered_Kind, sort, text string) uint64 {
+	return binary.BigEndian.Uint64(v.Seal("discovery", kind.String(), sort, text))
+}
+
+// districtsAround returns the district of an area and those next to it. So a search looks up one key, and has no border next to the searcher.
+func districtsAround(area string) []geo.Area {
+	if a, ok := geo.Parse(area); ok {
+		return a.In(geo.Coarsest).Around()
+	}
+	return nil
+}
+
+// plainTag returns a tag as it is compared.
+func plainTag(tag string) (plain string) {
+	var terms wording.Terms
+	terms.Split(tag)
+	for i := range terms.Len() {
+		plain += string(terms.At(i)) + " "
+	}
+	return plain
+}
+
+// beginnings returns those beginnings of a term that have keys, the longest last. A word is looked up by the longest of its own.
+func beginnings(term []byte, unspaced bool) (all []string) {
+	letters := []rune(string(term))
+	for _, n := range [...]int{1, 2, 3, 5} {
+		if n <= len(letters) && (n > 1 || unspaced || len(letters) == 1) {
+			all = append(all, string(letters[:n]))
+		}
+	}
+	return all
+}
+
+// has reports whether a listing has all that a request names.
+func (l *listing) has(req *pb.DiscoverRequest) bool {
+	s, err := parseSought(req)
+	if err != nil {
+		return false
+	}
+	_, has := s.phrases.In(l.words())
+	return has && (s.tag == "" || slices.ContainsFunc(l.tags, func(tag string) bool { return plainTag(tag) == s.tag })) &&
+		(s.district == 0 || slices.Contains(districtsAround(l.area), s.district))
+}
+
+// shown returns the part of a result that tribes and channels have.
+func (l *listing) shown() *pb.Discovered {
+	found := &pb.Discovered{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
+	if letters := []rune(l.text); len(letters) > shownChars {
+		found.Description = string(letters[:shownChars-1]) + "…"
+	}
+	return found
+}
+
+// A sought is a request that has been checked.
+type sought struct {
+	*pb.DiscoverRequest
+	phrases  *wording.Phrases
+	tag      string
+	district geo.Area
+}
+
+func parseSought(req *pb.DiscoverRequest) (*sought, error) {
+	phrases, err := wording.Parse(req.GetWords(), wording.Manner{Names: true})
+	if err != nil {
+		return nil, err
+	}
+	if len(req.GetTag()) > maxTagBytes {
+		return nil, entity.Errorf(entity.TooLarge, "no tag is so long")
+	}
+	district, isArea := geo.Parse(req.GetDistrict())
+	s := &sought{req, phrases, plainTag(req.GetTag()), district}
+	switch {
+	case req.GetWords() != "" && len(phrases.Words()) == 0, req.GetTag() != "" && s.tag == "":
+		return nil, entity.Errorf(entity.Invalid, "a word or a tag needs a letter, a digit or a symbol")
+	case req.GetDistrict() != "" && (!isArea || district.Res() != geo.Coarsest):
+		return nil, entity.Errorf(entity.Invalid, "district must be an H3 cell of resolution %d", geo.Coarsest)
+	case req.GetKind() < 0 || req.GetKind() > pb.Discovered_PAGE:
+		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, gatherings and pages can be found")
+	case req.GetKind() == pb.Discovered_PAGE && req.GetWords() == "":
+		return nil, entity.Errorf(entity.Invalid, "pages are found only by words")
+	}
+	return s, nil
+}
+
+// keys returns the keys that a hit of a kind must have, first those that are probably rare.
+func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
+	if s.district != 0 {
+		all = append(all, keyOf(v, kind, "district", s.district.String()))
+	}
+	if s.tag != "" {
+		all = append(all, keyOf(v, kind, "tag", s.tag))
+	}
+	words := s.phrases.Words()
+	slices.SortStableFunc(words, func(a, b wording.Word) int { return len(b.Term) - len(a.Term) })
+	for _, word := range words[:min(len(words), maxSoughtKeys)] {
+		begun := beginnings(word.Term, false)
+		all = append(all, keyOf(v, kind, "word", begun[len(begun)-1]))
+	}
+	if len(all) == 0 {
+		all = append(all, keyOf(v, kind, "all", ""))
+	}
+	return all
+}
+
+var shelved = entity.TableBy[pb.ShelvedKey]()
+
+// shelve tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
+func shelve(tx *entity.Tx, what *pb.Findable, l *listing) {
+	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
+	if l != nil {
+		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys))}
+	}
+	old, _ := shelved.Get(tx, key)
+	if old.GetDigest() == row.Digest && old.GetRank() == row.Rank {
+		return
+	}
+	for _, shelf := range slices.Compact([]uint32{old.GetShelf(), row.Shelf}) {
+		if shelf != 0 {
+			tx.Tell(entity.Name(tx.Self().Tenant, shelfName(shelf)), &pb.FileOnShelfRequest{Shelf: shelf, What: what})
+		}
+	}
+	if l == nil {
+		shelved.Delete(tx, key)
+	} else {
+		shelved.Put(tx, key, row)
+	}
+}

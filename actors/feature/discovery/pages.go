@@ -1,0 +1,95 @@
+package discovery
+
+import (
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Nobody's name is in the directory unless they have chosen that.
+var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself")
+
+// pageListing returns the listing of the user's page, or nil. It has only what everybody may see.
+func pageListing(v entity.Viewer) *listing {
+	account, _ := user.Accounts.Get(v)
+	if account.GetUserId() == "" || !user.Consented(v, listedPage) || user.Minor(v) {
+		return nil
+	}
+	profile, _ := user.Profiles.Get(v)
+	follows, _ := user.Follows.Get(v)
+	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, members: follows.GetFollowers(), name: nameOf(profile)}
+	if user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
+		l.text = profile.GetBio()
+	}
+	return l
+}
+
+func nameOf(p interface {
+	GetFirstName() string
+	GetLastName() string
+	GetUsername() string
+},
+) string {
+	return strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername()}, " ")
+}
+
+func pageKeys(v *entity.View, _ *pb.PageShelfKeysRequest) (*pb.ShelfKeys, error) {
+	return pageListing(v).keys(v), nil
+}
+
+// showPage compares the words with the card that the caller gets, for whom there may be an exception.
+func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered, error) {
+	l := pageListing(v)
+	if l == nil || user.RequireMet(v) != nil || user.HasBlocked(v, v.Caller()) {
+		return nil, errNotListed()
+	}
+	caller, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: l.holder})
+	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // Without one, nothing is shown.
+	person := card.GetPerson()
+	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Sought) {
+		return nil, errNotListed()
+	}
+	return &pb.Discovered{Kind: pb.Discovered_PAGE, Person: &pb.PersonItem{
+		UserId: person.UserId, FirstName: person.FirstName, LastName: person.LastName, Username: person.Username,
+		Avatar: person.Avatar, Bio: person.Bio, Mark: person.Mark, Followers: person.Followers,
+	}}, nil
+}
+
+func pageChanged[E entity.Message](tx *entity.Tx, _ E) error {
+	shelve(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
+	return nil
+}
+
+func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
+	switch {
+	case given.Purpose != listedPage.Name && given.Purpose != recommending.Name:
+		return nil
+	case user.Minor(tx):
+		return entity.Errorf(entity.Denied, "only adults can agree to this")
+	}
+	return pageChanged(tx, given)
+}
+
+func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
+	if gone.Purpose == recommending.Name {
+		dismissed.DeleteAll(tx, nil)
+	}
+	return pageChanged(tx, gone)
+}
+
+func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+	if !user.Minor(tx) {
+		return nil
+	}
+	if err := user.Withdraw(tx, listedPage); err != nil {
+		return err
+	}
+	return user.Withdraw(tx, recommending)
+}
+
+func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+	shelve(tx, &pb.Findable{User: tx.Self().ID}, nil)
+	return nil
+}

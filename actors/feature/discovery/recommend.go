@@ -1,0 +1,190 @@
+package discovery
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
+// something that the person has chosen themselves, and its reason is that search.
+
+var recommending = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests")
+
+const (
+	maxDismissed = 500
+	// maxOwnTribes is the number of the person's tribes whose tags and areas count.
+	maxOwnTribes = 30
+	// maxLeads bounds the searches for one reply, and hitsOfLead the hits of each, among which are the person's own tribes.
+	maxLeads   = 8
+	hitsOfLead = 40
+	// maxRead bounds the hits that are read from their owners, and maxPosts the posts among the results.
+	maxRead  = 60
+	maxPosts = 4
+)
+
+var dismissed = entity.TableBy[pb.DismissedKey]()
+
+func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, error) {
+	if err := requireConsent(tx); err != nil {
+		return nil, err
+	}
+	ask := &pb.PickRecommendedRequest{District: req.District}
+	for _, row := range dismissed.Scan(tx, nil) {
+		ask.Dismissed = append(ask.Dismissed, row)
+	}
+	spend(tx)
+	return entity.Ask[*pb.RecommendResponse](tx, ask)
+}
+
+func requireConsent(tx *entity.Tx) error {
+	if err := user.RequireSelf(tx); err != nil {
+		return err
+	}
+	if !user.Consented(tx, recommending) || user.Minor(tx) {
+		return entity.Errorf(entity.Denied, "recommendations are for adults who have chosen them (Consents.Give)")
+	}
+	return nil
+}
+
+// dismiss emits no event, and has no request id: both would outlast the row when the consent is withdrawn.
+func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecommendedResponse, error) {
+	if err := requireConsent(tx); err != nil {
+		return nil, err
+	}
+	if req.ConversationId == 0 || max(req.ConversationId, req.Seq) >= 1<<entity.NumberBits {
+		return nil, entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe, and seq that of a post or 0")
+	}
+	if key := (pb.DismissedKey{Conversation: req.ConversationId, Post: req.Seq}); !dismissed.Has(tx, key) {
+		for _, oldest := range user.Beyond(dismissed.Scan(tx, nil), maxDismissed-1) {
+			dismissed.Delete(tx, oldest)
+		}
+		dismissed.Put(tx, key, &pb.Dismissed{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
+	}
+	return &pb.DismissRecommendedResponse{}, nil
+}
+
+// A lead is a reason to recommend, with the hits for it that have not been read yet.
+type lead struct {
+	reason pb.Recommended_Reason
+	like   string
+	sought *pb.DiscoverRequest
+	hits   []*pb.ShelfHit
+}
+
+// A picking is a reply that is being filled.
+type picking struct {
+	*entity.View
+	resp        pb.RecommendResponse
+	passed      map[pb.DismissedKey]bool // dismissed, or the person's own tribe
+	taken       map[pb.DismissedKey]bool
+	read, posts int
+}
+
+func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse, error) {
+	p := &picking{View: v, passed: map[pb.DismissedKey]bool{}, taken: map[pb.DismissedKey]bool{}}
+	for _, row := range req.Dismissed {
+		p.passed[pb.DismissedKey{Conversation: row.ConversationId, Post: row.Seq}] = true
+	}
+	leads := p.leads(req.District)
+	for _, l := range leads {
+		s, err := parseSought(l.sought)
+		if err != nil {
+			return nil, err
+		}
+		l.hits, _ = hitsOf(v, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsOfLead)
+	}
+	for more := true; more; {
+		more = false
+		for _, l := range leads {
+			more = p.next(l) || more
+		}
+	}
+	return &p.resp, nil
+}
+
+// leads returns the reasons that the caller has. Their sorts take turns, so that many tags leave room for the others.
+func (p *picking) leads(district string) (all []*lead) {
+	var near, tags, interests []*lead
+	if district != "" {
+		near = append(near, &lead{reason: pb.Recommended_NEAR_YOU, sought: &pb.DiscoverRequest{District: district}})
+	}
+	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // Without an answer there are fewer reasons.
+	shared := map[string]int{}
+	for _, card := range own.GetTribes() {
+		p.passed[pb.DismissedKey{Conversation: card.ConversationId}] = true
+		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // Likewise.
+		for _, tag := range t.GetTags() {
+			shared[tag]++
+			tags = append(tags, &lead{reason: pb.Recommended_SHARED_TAG, like: t.Name, sought: &pb.DiscoverRequest{Tag: tag}})
+		}
+		if around := districtsAround(t.GetHome()); around != nil {
+			near = append(near, &lead{reason: pb.Recommended_NEAR_TRIBE, like: t.Name, sought: &pb.DiscoverRequest{District: around[0].String()}})
+		}
+	}
+	slices.SortStableFunc(tags, func(a, b *lead) int { return shared[b.sought.Tag] - shared[a.sought.Tag] })
+	if said, err := entity.Ask[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}); err == nil && !said.Paused {
+		for _, tag := range said.Tags {
+			interests = append(interests, &lead{reason: pb.Recommended_INTEREST, sought: &pb.DiscoverRequest{Tag: tag}})
+		}
+	}
+	seen := map[string]bool{"": true} // A tag such as "-" finds nothing.
+	for i := range max(len(near), len(tags), len(interests)) {
+		for _, sort := range [][]*lead{tags, near, interests} {
+			if i >= len(sort) || len(all) == maxLeads {
+				continue
+			}
+			if same := plainTag(sort[i].sought.Tag) + sort[i].sought.District; !seen[same] {
+				all, seen[same] = append(all, sort[i]), true
+			}
+		}
+	}
+	return all
+}
+
+// next adds the next result of a lead, and reports whether there was one.
+func (p *picking) next(l *lead) bool {
+	for len(l.hits) > 0 && p.read < maxRead && !p.full() {
+		what := l.hits[0].What
+		if l.hits = l.hits[1:]; !p.wants(what.ConversationId, what.Seq) {
+			continue
+		}
+		p.read++
+		if found := read(p.View, what, l.sought); found != nil && !found.Joined {
+			p.add(l, found)
+			p.addPost(l, found)
+			return true
+		}
+	}
+	return false
+}
+
+func (p *picking) full() bool {
+	return len(p.resp.Recommended) == maxFound || entity.Weight(&p.resp) > entity.MaxPageBytes/2
+}
+
+func (p *picking) wants(id, seq uint64) bool {
+	key := pb.DismissedKey{Conversation: id, Post: seq}
+	return !p.passed[pb.DismissedKey{Conversation: id}] && !p.passed[key] && !p.taken[key]
+}
+
+func (p *picking) add(l *lead, found *pb.Discovered) {
+	p.taken[pb.DismissedKey{Conversation: found.ConversationId, Post: found.Seq}] = true
+	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommended{What: found, Reason: l.reason, Tag: l.sought.Tag, Like: l.like})
+}
+
+// addPost adds the latest post of a recommended tribe that strangers can read.
+func (p *picking) addPost(l *lead, tribe *pb.Discovered) {
+	if tribe.Kind != pb.Discovered_TRIBE || p.posts == maxPosts || p.full() {
+		return
+	}
+	p.posts++
+	list, _ := entity.Ask[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}) // The tribe is enough.
+	for _, post := range list.GetPosts() {
+		if post.Readers.Kind == pb.Readers_PUBLIC && post.By != p.Caller().User && p.wants(post.ConversationId, post.Seq) {
+			p.add(l, &pb.Discovered{Kind: pb.Discovered_POST, ConversationId: post.ConversationId, Seq: post.Seq, Post: post})
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package discovery
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The directory is divided by what is listed, and not by words: a change is then one tell instead of one for each word, a shelf
+// can compare several keys itself, and no word makes a shelf busy. A search reads all shelves, and waits for none of them.
+
+const (
+	// shelves is their number. Entries would have to move if it changed.
+	shelves = 16
+	// scannedAtOnce bounds the entries of one kind that a search looks at on one shelf.
+	scannedAtOnce = 64
+	// rankShift is where the rank begins in a place. The bits below it are the number of the entry.
+	rankShift = 56
+)
+
+var maxListed = entity.NewCount("listed_per_person", 20, entity.Setting[int]{Unit: "listings", Least: 1, Most: 1000,
+	About: "bounds the tribes, the channels and the gatherings of one person that strangers can find, each kind by itself. " +
+		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
+
+var (
+	entries = entity.TableBy[pb.ShelfEntryKey]()
+	keyed   = entity.TableBy[pb.KeyedEntryKey]()
+)
+
+// shelfName has a space, which keeps it apart from usernames.
+func shelfName(shelf uint32) string { return fmt.Sprint("shelf ", shelf) }
+
+func placeOf(key pb.ShelfEntryKey, rank uint32) uint64 { return uint64(rank)<<rankShift | key.Entry }
+
+func entryAt(place uint64) pb.ShelfEntryKey { return pb.ShelfEntryKey{Entry: place % (1 << rankShift)} }
+
+func file(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelfResponse, error) {
+	what := req.GetWhat()
+	var ask entity.Message = &pb.ShelfKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
+	if what.GetUser() != 0 {
+		ask = &pb.PageShelfKeysRequest{User: what.User}
+	}
+	now, err := entity.Ask[*pb.ShelfKeys](tx, ask)
+	if err != nil {
+		return nil, err
+	}
+	key := entryAt(keyOf(tx, 0, "entry", fmt.Sprint(what.ConversationId, what.Seq, what.User)))
+	old, had := entries.Get(tx, key)
+	if len(now.Keys) == 0 || now.Shelf != req.Shelf || !slices.Contains(old.GetKeys(), now.Keys[0]) && isFull(tx, now.Keys[0]) {
+		now = &pb.ShelfKeys{}
+	}
+	for _, hash := range old.GetKeys() {
+		if old.Rank != now.Rank || !slices.Contains(now.Keys, hash) {
+			keyed.Delete(tx, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, old.Rank)})
+		}
+	}
+	for _, hash := range now.Keys {
+		if old.GetRank() != now.Rank || !slices.Contains(old.GetKeys(), hash) {
+			keyed.Put(tx, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, now.Rank)}, &pb.KeyedEntry{})
+		}
+	}
+	if len(now.Keys) > 0 {
+		entries.Put(tx, key, &pb.ShelfEntry{What: what, Rank: now.Rank, Keys: now.Keys})
+	} else if had {
+		entries.Delete(tx, key)
+	}
+	return &pb.FileOnShelfResponse{}, nil
+}
+
+// isFull reports whether a holder has as many entries as they may.
+func isFull(tx *entity.Tx, holder uint64) bool {
+	left := maxListed.Of(tx)
+	for range keyed.Scan(tx, pb.KeyedEntryByHash(holder)) {
+		if left--; left == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func look(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, error) {
+	resp := &pb.LookOnShelfResponse{}
+	for _, all := range req.Any {
+		if len(all.Keys) == 0 {
+			continue
+		}
+		first, left, wanted := all.Keys[0], scannedAtOnce, req.Limit
+		for key := range keyed.ScanAfter(v, pb.KeyedEntryByHash(first), pb.KeyedEntryKey{Hash: first, Place: req.After}) {
+			entry, _ := entries.Get(v, entryAt(key.Place))
+			if !slices.ContainsFunc(all.Keys, func(hash uint64) bool { return !slices.Contains(entry.GetKeys(), hash) }) {
+				resp.Hits, wanted = append(resp.Hits, &pb.ShelfHit{Place: key.Place, What: entry.What}), wanted-1
+			}
+			if left--; left == 0 || wanted == 0 {
+				resp.Through = min(key.Place, cmp.Or(resp.Through, math.MaxUint64))
+				break
+			}
+		}
+	}
+	return resp, nil
+}
+
+// check compares the lists of a shelf with its entries.
+func check(v *entity.View, report func(sentence string)) {
+	rows := 0
+	for key, entry := range entries.Scan(v, nil) {
+		for _, hash := range entry.Keys {
+			if rows++; !keyed.Has(v, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, entry.Rank)}) {
+				report(fmt.Sprintf("entry %d of the directory is missing in a list", key.Entry))
+			}
+		}
+	}
+	for range keyed.Scan(v, nil) {
+		rows--
+	}
+	if rows < 0 {
+		report("a list of the directory has an entry that does not belong there")
+	}
+}

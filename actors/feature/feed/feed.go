@@ -1,0 +1,152 @@
+// Package feed puts the posts of all tribes and pages of a person in the order of time.
+//
+// It stores nothing, so a post to five million followers stays one row. A page asks each place where its posts go on, which
+// decodes none of them, and then reads the latest ones with Posts.Get, which decides for this reader.
+package feed
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the feed.
+var Feature = entity.Feature{Name: "feed", Parts: []entity.Part{entity.Query(list), entity.Query(head), entity.Query(rights)}}
+
+const (
+	// maxPosts is the number of posts in a page, and so of the places that it shows.
+	maxPosts = 20
+	// lookedAtOnce bounds the posts that a page looks at to find those for its reader.
+	lookedAtOnce = 100
+	// maxPlaces bounds the places of a feed. 1,000: about 30 ms.
+	maxPlaces = 1000
+)
+
+// A spot is where a post stands in every feed: by its time, then by its place, then by its seq.
+type spot struct {
+	at         int64 // Unix milliseconds
+	place, seq uint64
+}
+
+func earliestFirst(a, b spot) int {
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.place, b.place), cmp.Compare(a.seq, b.seq))
+}
+
+func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	last, err := parseCursor(req.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListFeedResponse{}
+	var next []spot // one for each place that has more, the latest last
+	places, all := placesOf(v)
+	for _, id := range places {
+		if s := following(v, id, last); s.seq != 0 {
+			next = append(next, s)
+		}
+	}
+	slices.SortFunc(next, earliestFirst)
+	// Each post asks up to ten times: for itself, its author, its comments and theirs, and for what follows it.
+	left, limit := min(lookedAtOnce, entity.QueryAsks.Of(v)/20), int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
+	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
+		last, next = next[len(next)-1], next[:len(next)-1]
+		// After an error it is not for them, or the place is damaged. The others can be read.
+		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.place, Seq: last.seq}); err == nil {
+			add(v, resp, got.Post)
+			bytes += entity.Weight(got.Post)
+		}
+		if s := following(v, last.place, last); s.seq != 0 {
+			i, _ := slices.BinarySearchFunc(next, s, earliestFirst)
+			next = slices.Insert(next, i, s)
+		}
+	}
+	if resp.Partial = !all; len(next) > 0 {
+		resp.Cursor = entity.JoinCursor(uint64(last.at), last.place, last.seq)
+	}
+	return resp, nil
+}
+
+func parseCursor(cursor string) (spot, error) {
+	if cursor == "" {
+		return spot{at: math.MaxInt64}, nil
+	}
+	n, ok := entity.SplitCursor(cursor, 3)
+	if !ok || slices.Max(n) >= 1<<entity.NumberBits || n[2] == 0 {
+		return spot{}, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+	}
+	return spot{int64(n[0]), n[1], n[2]}, nil
+}
+
+// placesOf returns the places of the user's feed, and whether those are all.
+func placesOf(v *entity.View) (ids []uint64, all bool) {
+	left := min(maxPlaces, entity.QueryAsks.Of(v)/2, entity.StepReads.Of(v)/4)
+	take := func(id uint64) bool {
+		if left--; left < 0 {
+			return false
+		}
+		if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: id}); ok && !d.Left && !d.Settings.GetHidden() && d.Settings.GetMutedUntil() <= v.Now().UnixMilli() {
+			ids = append(ids, id)
+		}
+		return true
+	}
+	take(v.PageNumber(v.Caller().User))
+	for key := range user.Tribes.Scan(v, nil) {
+		if !take(key.Conversation) {
+			return ids, false
+		}
+	}
+	for key := range user.Followed.Scan(v, nil) {
+		if !take(key.Conversation) {
+			return ids, false
+		}
+	}
+	return ids, true
+}
+
+// following returns the first post of a place that comes after a spot in a feed. Its seq is 0 if there is none.
+func following(v *entity.View, place uint64, last spot) spot {
+	ask := &pb.FeedHeadRequest{ConversationId: place, At: last.at}
+	if place == last.place {
+		ask.Before, ask.At = last.seq, 0
+	} else if place > last.place {
+		ask.At--
+	}
+	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)           // A damaged place has no posts.
+	return spot{min(said.GetAt(), last.at), place, said.GetSeq()} // The clock may have been set back between two posts.
+}
+
+func add(v *entity.View, resp *pb.ListFeedResponse, post *pb.PostItem) {
+	resp.Posts = append(resp.Posts, post)
+	if slices.ContainsFunc(resp.Places, func(p *pb.FeedPlace) bool { return p.ConversationId == post.ConversationId }) {
+		return
+	}
+	if place, err := entity.Ask[*pb.FeedPlace](v, &pb.FeedRightsRequest{ConversationId: post.ConversationId}); err == nil { // Otherwise they have just left.
+		resp.Places = append(resp.Places, place)
+	}
+}
+
+// head reads no row about the caller, which would double the cost of a feed. Only places that their own rows name are asked.
+func head(v *entity.View, req *pb.FeedHeadRequest) (*pb.FeedHeadResponse, error) {
+	before, until := uint64(math.MaxUint64), min(req.At, v.Now().UnixMilli())
+	if req.Before != 0 {
+		before, until = req.Before, v.Now().UnixMilli()
+	}
+	seq, at := v.LastUntil(before, until)
+	return &pb.FeedHeadResponse{Seq: seq, At: at}, nil
+}
+
+func rights(v *entity.View, req *pb.FeedRightsRequest) (*pb.FeedPlace, error) {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.FeedPlace{ConversationId: req.ConversationId, Rights: conversation.RightsOf(v, me).List()}, nil
+}

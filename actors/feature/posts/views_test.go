@@ -1,0 +1,26 @@
+package posts
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"kith/actors/pb"
+)
+
+func TestViewsAreExactUpTo500AndThenNearAndNeverFall(t *testing.T) {
+	rng, row, last := rand.New(rand.NewPCG(1, 2)), &pb.PostViewers{}, uint32(0)
+	for readers := uint32(1); readers <= 100_000; readers++ {
+		hash := rng.Uint32()
+		if addViewer(row, hash); addViewer(row, hash) {
+			t.Fatalf("reader %d counts twice", readers)
+		}
+		got := countViewers(row.Least)
+		if ratio := float64(got) / float64(readers); got < last || readers <= 500 && got != readers || ratio < 0.85 || ratio > 1.15 {
+			t.Fatalf("%d views after %d, by %d readers", got, last, readers)
+		}
+		last = got
+	}
+	if len(row.Least) != keptViewers {
+		t.Errorf("the row has %d hashes, want %d", len(row.Least), keptViewers)
+	}
+}

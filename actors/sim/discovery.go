@@ -1,0 +1,65 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// wrongFed checks that a feed has only posts that its reader may read, each once, and the latest first.
+func (o *oracle) wrongFed(c *entity.Call, posts []*pb.PostItem) string {
+	for i, post := range posts {
+		if problem := o.talk(entity.Conversation(c.To.Tenant, post.ConversationId)).wrongPost(c.Caller.User, post); problem != "" {
+			return problem
+		}
+		if slices.ContainsFunc(posts[:i], func(p *pb.PostItem) bool { return p.ConversationId == post.ConversationId && p.Seq <= post.Seq }) {
+			return fmt.Sprintf("post %d comes twice, or after an earlier one of its place", post.Seq)
+		}
+	}
+	return ""
+}
+
+// wrongFound checks that nothing is found that is hidden from the caller.
+func (o *oracle) wrongFound(c *entity.Call, all []*pb.Discovered) string {
+	tenant, user := c.To.Tenant, c.Caller.User
+	for _, found := range all {
+		if owner := found.Person.GetUserId(); owner != "" {
+			if !o.lets(tenant, owner, user, true) {
+				return "it has the page of a minor, or across a block"
+			}
+			continue
+		}
+		switch t := o.talk(entity.Conversation(tenant, found.ConversationId)); {
+		case t.dissolved != 0 || t.forum.frozen || t.forum.barred[c.Caller.Number]:
+			return fmt.Sprintf("%s was dissolved, or has banned them", t.ref)
+		case !t.channel && (!t.forum.tribe || t.forum.visibility == pb.Conversation_HIDDEN):
+			return fmt.Sprintf("%s is hidden", t.ref)
+		case found.Seq != 0 && (t.kind(found.Seq) != pb.Readers_PUBLIC || !t.reads(user, found.Seq)):
+			return fmt.Sprintf("post %d of %s is not public, or not for them", found.Seq, t.ref)
+		}
+	}
+	return ""
+}
+
+// discover plans that somebody lists their page, and gets recommendations. Random calls seldom come after a consent.
+func (d *driver) discover() {
+	who := d.signer(d.pick(people...))
+	for _, req := range []entity.Message{
+		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
+		&pb.RecommendRequest{District: "851fb467fffffff"}, &pb.DismissRecommendedRequest{ConversationId: 7},
+		&pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},
+	} {
+		d.planned = append(d.planned, d.own(who, req))
+	}
+}
+
+// browse lets somebody read their feed, and look at all that can be found.
+func (d *driver) browse(me entity.Caller) {
+	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{}}} {
+		c := d.own(me, req)
+		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To))
+		d.w.check.oracle.answer(c, entity.Result{Reply: out.Reply, Err: out.Err})
+	}
+}

@@ -1,0 +1,81 @@
+// Looking for what is open to strangers: by words, by a tag and by area.
+
+import { effect, signal, useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open, type Refused } from '../api/link.ts';
+import type { DiscoverRequest } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { Rows, Switch } from '../look/rows.tsx';
+import { isMinor } from '../people/age.tsx';
+import { toTribe } from '../route.ts';
+import { me } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { useListed } from '../tribes/asked.ts';
+import { Edge, Nothing, sentence } from '../tribes/parts.tsx';
+import { say as ofTribes } from '../tribes/words.ts';
+import { choice } from './choices.ts';
+import { Found, keyOf } from './found.tsx';
+import { district, NearMe, NearSays } from './near.tsx';
+import { Top } from './parts.tsx';
+import { say } from './words.ts';
+
+type Kind = keyof typeof say.kinds;
+
+/** These stay while the page is open, so that the way back from a result leads to the same list. */
+const [typed, chosen] = [signal(''), signal<Kind | undefined>(undefined)];
+effect(() => { void me.value; [typed.value, chosen.value] = ['', undefined]; });
+
+/** A search begins so many ms after the last key: the server allows only 30 a minute. */
+const pause = 450;
+
+export function Discover({ tag }: { tag?: string }) {
+  const words = useSignal(typed.value.trim());
+  const search = () => { words.value = typed.value.trim(); };
+  useEffect(() => { const timer = setTimeout(search, pause); return () => clearTimeout(timer); }, [typed.value]);
+  const minor = isMinor();
+  const kinds = (Object.keys(say.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor && (k === 'GATHERING' || !tag)));
+  const kind = kinds.find((k) => k === chosen.value);
+  const placed = !minor && kind !== 'PAGE' && kind !== 'CHANNEL';
+  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? district.value : '' };
+  const listed = choice('listed_page');
+  return (
+    <section class="talk opened" aria-label={ofTribes.streams.discover}>
+      <Top at="discover" />
+      <div class="scroll"><div class="wall"><div class="stack">
+        <div class="seeking">
+          <form role="search" onSubmit={(e) => { e.preventDefault(); search(); }}>
+            <label class="field"><Icon name="search" small />
+              <input type="search" autocomplete="off" maxLength={256} placeholder={say.lookFor} aria-label={say.words} value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
+          </form>
+          <div class="acts">
+            <div class="tabs" role="group" aria-label={say.whatKind}>
+              {[undefined, ...kinds].map((k) => <button key={k ?? ''} aria-pressed={k === kind} onClick={() => { chosen.value = k; }}>{k ? say.kinds[k] : say.all}</button>)}
+            </div>
+            {tag && <a class="chip on" href={toTribe('discover')} aria-label={say.withoutTag(tag)}><span class="cut" dir="auto">{tag}</span><Icon name="x" small /></a>}
+            {placed && <NearMe />}
+          </div>
+          {placed && <NearSays />}
+        </div>
+        {kind === 'PAGE' && <Rows><Switch name={say.listMe} hint={say.listMeSays} {...listed} /></Rows>}
+        {kind === 'PAGE' && !words.value ? <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} /> : <Results key={JSON.stringify(sought)} sought={sought} />}
+      </div></div></div>
+    </section>
+  );
+}
+
+function Results({ sought }: { sought: DiscoverRequest }) {
+  const refused = useSignal<Refused | undefined>(undefined);
+  const ask = (cursor: string) => call('Discovery.Find', { ...sought, cursor }).then((page) => { refused.value = undefined; return page; }, (no: Refused) => { throw (refused.value = no); });
+  const { list, more } = useListed(ask, (page) => page.found, (event) => event.type === 'PersonBlocked', keyOf);
+  return (
+    <>
+      {list?.items.map((f) => <Found key={keyOf(f)} what={f} />)}
+      <div class="outcome" role="status">
+        {refused.value?.code === 'exhausted' && <p class="notice"><Icon name="clock" small />{say.tooOften}</p>}
+        {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+        {(list === null || (list && !list.items.length && !list.page.cursor)) && <Nothing icon="search" title={t.nothingFound} says={list ? say.noneSays : sentence(refused.value?.message ?? '')} />}
+      </div>
+      <Edge page={list?.page} more={more} />
+    </>
+  );
+}

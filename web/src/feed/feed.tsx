@@ -1,0 +1,87 @@
+// The posts of all tribes and pages that the person is in, the latest first, and nothing else. One of them can be open above the others.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { call, open } from '../api/link.ts';
+import type { PostItem } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { toTribe } from '../route.ts';
+import { isMuted, type Dialog } from '../store/dialog.ts';
+import { dialog, dialogs, tribes } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { shifts, useHeard, useListed } from '../tribes/asked.ts';
+import { keyOf } from '../tribes/own.ts';
+import { Edge, Nothing, TribeFace, type Rights } from '../tribes/parts.tsx';
+import { Kept } from '../tribes/post.tsx';
+import { cardOf, Unread, Welcome } from '../tribes/tribes.tsx';
+import { Layers } from '../tribes/wall.tsx';
+import { say as ofTribes } from '../tribes/words.ts';
+import { Top } from './parts.tsx';
+import { say } from './words.ts';
+
+const feeds = (d?: Dialog) => (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
+
+/** Feed is the first screen of the tab. `first`: the person has not asked for it by name, so a phone shows it only if they have tribes. */
+export function Feed({ conversation = 0, seq, first }: { conversation?: number; seq?: number; first?: boolean }) {
+  const rights = useRef(new Map<number, Rights>()).current;
+  const { list, again, more } = useListed(async (cursor) => {
+    const page = await call('Feed.List', { cursor });
+    for (const place of page.places ?? []) rights.set(place.conversation_id!, place.rights ?? []);
+    return page;
+  }, (page) => page.posts, (event) => shifts(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1), keyOf);
+  const places = [...dialogs.value.values()].filter(feeds).map((d) => d.conversation_id!).sort().join();
+  const asked = useRef(places);
+  useEffect(() => { if (asked.current !== places) void again(); asked.current = places; }, [places]);
+  const posts = list?.items ?? [];
+  const fresh = useFresh(posts, again);
+  const [scroll, last] = [useRef<HTMLDivElement>(null), useRef<PostItem>({})];
+  if (seq) last.current = { conversation_id: conversation, seq };
+  const show = () => void again().then(() => requestAnimationFrame(() => {
+    fresh.value = [];
+    scroll.current?.scrollTo({ top: 0 });
+    scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
+  }));
+  const ended = list && !list.page.cursor;
+  return (
+    <section class={first && !tribes.value.length ? 'talk' : 'talk opened'} aria-label={ofTribes.streams.feed}>
+      <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
+        <Top at="feed" />
+        <div class="scroll" ref={scroll}><Faces /><div class="wall"><div class="stack">
+          {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && <p class="fresh" role="status"><button class="button main" onClick={show}><Icon name="send" small />{ofTribes.newPosts}</button></p>}
+          {list?.page.partial && <p class="notice"><Icon name="warn" small />{say.partial}</p>}
+          {posts.map((p) => (
+            <Kept key={keyOf(p)} conversation={p.conversation_id!} seq={p.seq!} listed={p} rights={rights.get(p.conversation_id!)} away
+              closed={!seq && last.current.conversation_id === p.conversation_id ? last.current.seq : undefined} />
+          ))}
+          {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />}
+          {ended && (posts.length ? <p class="small faint the-end">{say.theEnd}</p> : !tribes.value.length ? <Welcome />
+            : <Nothing icon="write" title={say.quiet} says={say.quietSays}><a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a></Nothing>)}
+          <Edge page={list?.page} more={more} />
+        </div></div></div>
+      </Layers>
+    </section>
+  );
+}
+
+/** useFresh has the posts that have come since the list was loaded. They wait for a tap, as in a tribe. */
+function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
+  const keys = useSignal<readonly string[]>([]);
+  useHeard(async (event) => {
+    const d = dialog(event.conversation ?? 0);
+    if (!feeds(d) || (event.type !== 'Veiled' && event.type !== 'MessageSent')) return;
+    const where = { conversation_id: d!.conversation_id!, seq: event.seq! };
+    if (!d!.info?.large && !await call('Posts.Get', where).catch(() => {})) return;
+    if (posts.length) keys.value = [...keys.value.slice(-98), keyOf(where)];
+    else void again();
+  });
+  return keys;
+}
+
+/** Faces lead to the person's tribes on a phone. */
+const Faces = () => (tribes.value.length ? (
+  <nav class="faces-row" aria-label={ofTribes.yourTribes}>
+    {tribes.value.map((d) => (
+      <a key={d.conversation_id} href={toTribe(d.conversation_id!)}><TribeFace tribe={cardOf(d)} size={52} /><span class="cut" dir="auto">{d.info?.name}</span><Unread dialog={d} /></a>
+    ))}
+  </nav>
+) : null);

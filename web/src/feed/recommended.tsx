@@ -1,0 +1,62 @@
+// Recommendations, for whoever has chosen them. Each says why it is here. They are never among the posts of the feed.
+
+import { useSignal } from '@preact/signals';
+import { call, open, type Refused } from '../api/link.ts';
+import type { Recommended as Item } from '../api/types.gen.ts';
+import { Icon } from '../look/icons.tsx';
+import { isMinor } from '../people/age.tsx';
+import { toTribe } from '../route.ts';
+import { refusal } from '../store/outbox.ts';
+import { t } from '../text/all.ts';
+import { useAsked } from '../tribes/asked.ts';
+import { Nothing, sentence } from '../tribes/parts.tsx';
+import { say as ofTribes } from '../tribes/words.ts';
+import { choice } from './choices.ts';
+import { Found, keyOf } from './found.tsx';
+import { district, NearMe, NearSays } from './near.tsx';
+import { Top } from './parts.tsx';
+import { say } from './words.ts';
+
+export function Recommended() {
+  const { on, set } = choice('recommendations');
+  return (
+    <section class="talk opened" aria-label={ofTribes.streams.recommended}>
+      <Top at="recommended" />
+      <div class="scroll"><div class="wall"><div class="stack">
+        {isMinor() ? <Nothing icon="shield" title={say.forAdults} /> : on ? <>
+          <div class="seeking"><div class="acts"><NearMe /><span class="grow" /><button class="button little plain" onClick={() => set(false)}>{say.turnOff}</button></div><NearSays /></div>
+          <List key={district.value} />
+        </> : on === false && (
+          <div class="welcome choosing">
+            <i><Icon name="star" /></i>
+            <h2>{say.choose}</h2>
+            {say.chooseSays.map((text) => <p key={text} class="soft">{text}</p>)}
+            <button class="button main" onClick={() => set(true)}>{say.turnOn}</button>
+          </div>
+        )}
+      </div></div></div>
+    </section>
+  );
+}
+
+function List() {
+  // The consent may still be on its way when this is first asked.
+  const [{ value: all }] = useAsked(async () => (await call('Discovery.Recommend', { district: district.value })).recommended ?? [], (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type));
+  const gone = useSignal<readonly string[]>([]);
+  const dismiss = ({ what = {} }: Item) => void call('Discovery.Dismiss', { conversation_id: what.conversation_id, seq: what.seq })
+    .then(() => { gone.value = [...gone.value, keyOf(what)]; }, (no: Refused) => { refusal.value = no.passing ? t.offline : sentence(no.message); });
+  const shown = all?.filter(({ what = {} }) => !gone.value.includes(keyOf(what)) && !gone.value.includes(keyOf({ conversation_id: what.conversation_id })));
+  if (!shown) return open.value ? null : <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
+  if (!shown.length) return <Nothing icon="star" title={say.nothing} says={say.nothingSays}><a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a></Nothing>;
+  return (
+    <>{shown.map((r) => (
+      <div key={keyOf(r.what!)} class="reasoned" role="group" aria-label={reasonOf(r)}>
+        <p class="small"><Icon name={r.tag ? 'star' : 'place'} small /><span class="grow">{reasonOf(r)}</span><button class="further" onClick={() => dismiss(r)}>{say.notInterested}</button></p>
+        <Found what={r.what!} />
+      </div>
+    ))}</>
+  );
+}
+
+const reasonOf = ({ reason, tag = '', like = '' }: Item) =>
+  (reason === 'SHARED_TAG' ? say.sharedTag(tag, like) : reason === 'INTEREST' ? say.interest(tag) : reason === 'NEAR_TRIBE' ? say.nearTribe(like) : say.nearYou);
