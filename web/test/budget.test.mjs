@@ -14,6 +14,9 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     await bob.says(talk, 'hello');
     const tribe = (await ann.call('Tribes.Create', { request_id: 'tribe', name: 'Paddlers' })).conversation_id;
     const posted = await ann.says(tribe, 'a post');
+    const meeting = (await ann.call('Tribes.Create', { request_id: 'meeting', name: 'Swimmers' })).conversation_id;
+    const [starts, ends] = [24, 26].map((hours) => new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 16));
+    await ann.call('Gatherings.Create', { request_id: 'swim', conversation_id: meeting, title: 'Swim', starts, ends, zone: 'UTC' });
     await ann.leaves();
     await ann.context.addInitScript(() => {
       globalThis.moved = [];
@@ -31,7 +34,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     assert.deepEqual(await ann.page.evaluate(() => globalThis.moved), [], 'something on the screen moved while it loaded');
 
     const first = new Set(loaded);
-    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${tribe}/events`, 't/favourites', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
+    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${meeting}`, `t/${meeting}/events`, 't/favourites', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
       await open(ann.page, place);
       const more = [...await files(ann.page)].filter((file) => !loaded.has(file));
       const size = await sizeOf(more);

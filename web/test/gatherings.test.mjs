@@ -29,11 +29,12 @@ async function tribeOf(owner, ...members) {
   return conversation_id;
 }
 
-/** looked fails if a screen has a barrier, and keeps its pictures. */
+/** looked fails if a screen has a barrier or is too wide, and keeps its pictures. */
 async function looked(world, person, name) {
   await person.page.emulateMedia({ reducedMotion: 'reduce' }); // Colours are read when they have changed.
   if (!await person.page.evaluate(() => 'axe' in globalThis)) await person.page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await person.page.evaluate(barriers), [], name);
+  assert.deepEqual(await person.page.locator('.scroll').evaluateAll((all) => all.filter((el) => el.scrollWidth > el.clientWidth).map((el) => el.className)), [], `${name} scrolls sideways`);
   await world.pictured(person, `events-${name}`);
 }
 
@@ -61,8 +62,10 @@ story('an event has two seats for three people: the third waits without the addr
   const [{ seq }] = (await dan.call('Gatherings.List', { conversation_id })).gatherings;
 
   const next = card(bob, 'Next event');
-  await button(next, 'Going').click();
+  await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
+  await button(next, 'Going').dblclick();
   await next.getByText('Sha Ha slipway').waitFor();
+  assert.equal((await dan.call('Gatherings.People', { conversation_id, seq })).people, undefined);
   await dan.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
   await card(ann, 'Dawn swim').getByText('2 going · Full').waitFor();
 
@@ -125,6 +128,10 @@ story('one date of a series of events is called off, and at another somebody is 
   const code = await his.getByRole('group', { name: 'Your seat' }).getByRole('code').innerText();
   await his.getByRole('radio').nth(1).check();
   await his.getByText('Every week · date 2 of 3').waitFor();
+  await goes(bob, `#/t/${conversation_id}/${seq}/9`); // There is no such date.
+  await his.getByText('date 1 of 3').waitFor();
+  await his.getByRole('radio').nth(1).check();
+  await his.getByText('date 2 of 3').waitFor();
   await button(his, 'Maybe').click();
   await his.getByText('1 maybe').waitFor();
   await goes(bob, '#/t/events');

@@ -281,7 +281,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'tribes-stranger': [`#/t/${listed}`],
     ...Object.fromEntries(Object.entries({ posts: '', comments: posted, ...Object.fromEntries(['chats', 'members', 'about', 'reports', 'records', 'settings'].map((p) => [p, p])) }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]])),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
-    'tribes-events-wall': [`#/t/${events.tribe}`],
+    'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],
     'tribes-events-list': [`#/t/${events.tribe}/events`],
     'tribes-events-mine': ['#/t/events'],
     'tribes-events-waiting': [`#/t/${events.tribe}/${events.full}`],

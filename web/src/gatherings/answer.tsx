@@ -1,6 +1,6 @@
 // Saying whether one comes, and the ticket of whoever has a seat.
 
-import { useSignal } from '@preact/signals';
+import { signal, useSignal } from '@preact/signals';
 import { call, type Refused } from '../api/link.ts';
 import type { AnswerGatheringRequest, AttendanceState, GatheringItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
@@ -17,13 +17,17 @@ type Answer = Pick<AnswerGatheringRequest, 'state' | 'guests' | 'unlisted'>;
 
 const answers = ['GOING', 'MAYBE', 'NOT_GOING'] as const;
 
+/** wished is what the person has chosen for each gathering during this visit. It holds on all its cards, and for its other dates. */
+const wished = signal<Readonly<Record<string, Answer>>>({});
+
 /**
  * Answering has buttons and no radios: an arrow key must not give a seat away. Pressing the one that is down takes the answer back.
  * With `wishes` there are guests and "don't list me", which can be chosen before the answer, so that nobody is listed for a moment.
  */
 export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   const { conversation_id = 0, seq, date, mine = {} } = g;
-  const wish = useSignal<Answer>({});
+  const key = `${conversation_id} ${seq}`;
+  const wish = wished.value[key] ?? {};
   const sent = useSignal<Answer | undefined>(undefined); // Until the server has said what has become of it.
   const sending = pending('Gatherings.Answer', conversation_id).findLast(({ request }) => request.seq === seq && request.date === date)?.request ?? sent.value;
   if (!isOn(g) || g.organises) return null;
@@ -31,37 +35,36 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   if (mine.state === 'TURNED_AWAY') return <p class="notice" role="status"><Icon name="block" />{say.turnedAway}</p>;
   const [seated, queued] = [mine.state === 'GOING', mine.state === 'WAITING'];
   const { state, ...rest } = sending ?? { ...mine, state: queued ? 'GOING' : mine.state };
-  const guests = (state === 'GOING' ? rest.guests : Math.min(wish.value.guests ?? 0, g.guests ?? 0)) ?? 0;
-  const unlisted = Boolean(state ? rest.unlisted : wish.value.unlisted);
+  const guests = (state === 'GOING' ? rest.guests : Math.min(wish.guests ?? 0, g.guests ?? 0)) ?? 0;
+  const unlisted = Boolean(state ? rest.unlisted : wish.unlisted);
   const send = async (change: Answer) => {
     const answer = { state, guests, unlisted, ...change };
-    wish.value = sent.value = answer;
+    [sent.value, wished.value] = [answer, { ...wished.value, [key]: answer }];
     await post('Gatherings.Answer', { conversation_id, seq, date, ...answer, guests: answer.state === 'GOING' ? answer.guests : 0 }).catch(() => {}); // The page shows the server's sentence.
     await renew();
     if (sent.value === answer) sent.value = undefined;
   };
-  const press = (to: AttendanceState) => {
-    if (sending && to === state) return; // A double click does not take the answer back.
+  const press = (to: AttendanceState, e: MouseEvent) => {
+    if (to === state && (sending || e.detail > 1)) return; // A double click does not take the answer back.
     const act = () => void send({ state: to === state ? undefined : to });
     if (state === 'GOING' && queued) confirm(say.giveUpPlace, say.giveUpPlaceSays, say.leaveList, act);
     else if (state === 'GOING' && seated && g.seats) confirm(say.giveUpSeat, say.giveUpSeatSays, say.giveUp, act);
     else act();
   };
-  const want = (change: Answer, tell: unknown) => { if (tell) void send(change); else wish.value = { ...wish.value, ...change }; };
-  const going = queued ? say.answers.WAITING : !seated && isFull(g) ? say.wait : say.answers.GOING;
+  const want = (change: Answer, tell: unknown) => { if (tell) void send(change); else wished.value = { ...wished.value, [key]: { ...wish, ...change } }; };
+  const going = queued ? say.answers.WAITING : !seated && isFull(g, guests) ? say.wait : say.answers.GOING;
   return (
     <div class="answering">
       <div class="replies" role="group" aria-label={say.areYouGoing}>{answers.map((a) => (
-        <button key={a} aria-pressed={a === state} class={a !== 'GOING' ? undefined : seated ? 'seated' : queued ? 'queued' : undefined} onClick={() => press(a)}>
+        <button key={a} aria-pressed={a === state} class={a !== 'GOING' ? undefined : seated ? 'seated' : queued ? 'queued' : undefined} onClick={(e) => press(a, e)}>
           {a === state && <Icon name={sending || queued ? 'clock' : 'check'} small />}{a === 'GOING' ? going : say.answers[a]}
         </button>
       ))}</div>
-      <p class="small soft" role="status">{queued ? <><b>{standing(g)}</b>{wishes && <><br />{say.waitSays}</>}</> : seated && <span class="sr">{say.youGo}</span>}</p>
+      <p class={queued ? 'small soft' : 'sr'} role="status">{queued ? <><b>{standing(g)}</b>{wishes && <><br />{say.waitSays}</>}</> : sending ? sentence(t.sending) : seated && say.youGo}</p>
       {wishes && state !== 'NOT_GOING' && <div class="wishes small">
         <label title={say.unlistedSays}><input type="checkbox" checked={unlisted} aria-description={say.unlistedSays} onChange={(e) => want({ unlisted: e.currentTarget.checked }, state)} />{say.unlisted}</label>
         {Boolean(g.guests || guests) && <Guests now={guests} most={Math.max(guests, g.guests ?? 0)} set={(n) => want({ guests: n }, state === 'GOING')} />}
       </div>}
-      {sending && <span class="sr" role="status">{sentence(t.sending)}</span>}
     </div>
   );
 }

@@ -12,12 +12,12 @@ import { Words } from '../messages/words.tsx';
 import { readRoute, route } from '../route.ts';
 import { everyPage } from '../store/mine.ts';
 import { useAsked } from '../tribes/asked.ts';
-import { later } from '../tribes/parts.tsx';
+import { later, reachable } from '../tribes/parts.tsx';
 import { Folded } from '../tribes/post.tsx';
 import { Answering, Ticket } from './answer.tsx';
 import { toDate, touches } from './coming.ts';
 import { dotted, isOn, isOver, keyOf, Leaf, now, room, standing } from './row.tsx';
-import { beginning, span, spanThere, until, zoneName } from './times.ts';
+import { beginning, dayOf, span, spanThere, until, zoneName } from './times.ts';
 import { say } from './words.ts';
 
 export interface Live { g: GatheringItem; renew: () => Promise<void> }
@@ -28,7 +28,7 @@ function dateIn(conversation: number, seq: number): number {
   return Number(tribe) === conversation && Number(post) === seq && /^\d\d?$/.test(date) ? Number(date) : 0;
 }
 
-/** Gathering stands in its post. `plain` is the text of that, for when the server has no gathering there. */
+/** Gathering stands in its post. `plain` is the text of that, until the server has answered, and if it has no gathering there. */
 export function Gathering({ conversation: conversation_id, seq, whole, plain }: { conversation: number; seq: number; whole?: boolean; plain: string }) {
   const named = whole ? dateIn(conversation_id, seq) : 0;
   const date = useRef(named); // The date that is shown stays when it is called off or over: nothing changes under a finger.
@@ -42,7 +42,7 @@ export function Gathering({ conversation: conversation_id, seq, whole, plain }: 
   const choose = (n: number) => { if (n && n !== date.current) { date.current = n; void renew(); } };
   useEffect(() => choose(named), [named]);
   const listed = useSignal(Boolean(whole));
-  if (!g) return g === null ? <p class="prosaic">{plain}</p> : null;
+  if (!g) return <p class="prosaic" aria-busy={g === undefined}>{plain}</p>;
   const chosen = (other: GatheringItem) => {
     choose(other.date!);
     if (whole) { history.replaceState(null, '', toDate(other)); readRoute(); }
@@ -64,7 +64,7 @@ export function Gathering({ conversation: conversation_id, seq, whole, plain }: 
 
 /** NextGathering is the short card beside the posts. */
 export const NextGathering = ({ g, renew }: Live) => (
-  <section class="card gathering" aria-label={say.next}>
+  <section class="card gathering" aria-label={say.next} {...reachable}>
     <Heading g={g} linked />
     <Place g={g} brief />
     <Who g={g} renew={renew} />
@@ -79,8 +79,8 @@ function Heading({ g, linked }: { g: GatheringItem; linked?: boolean }) {
       <Leaf of={g} lit />
       <div class="grow">
         <h2 dir="auto" class={g.cancelled ? 'struck' : undefined}>{linked ? <a href={toDate(g)}>{g.title}</a> : g.title}</h2>
-        <p class="small soft"><time dateTime={new Date(g.starts_at!).toISOString()}>{span(g)}</time>{' '}
-          {isOn(g) ? <span class="keep-line">· {left > 0 ? until(left) : say.underWay}</span> : <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? say.calledOff : say.over}</span>}</p>
+        <p class="small soft"><time dateTime={new Date(g.starts_at!).toISOString()}>{linked && <span class="sr">{dayOf(g.starts_at!)} </span>}{span(g, undefined, !linked)}</time>{isOn(g) ? '\u00a0· ' : ' '}
+          {isOn(g) ? <span class="keep-line">{left > 0 ? until(left) : say.underWay}</span> : <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? say.calledOff : say.over}</span>}</p>
         {there && <p class="small faint">{say.inZone(there, zoneName(g.zone, g.starts_at))}</p>}
       </div>
     </header>
@@ -141,6 +141,7 @@ function Who({ g, renew }: Live) {
   const { conversation_id = 0, seq, date, going = 0, waiting = 0, maybe = 0, arrived = 0 } = g;
   const [{ value: people }, again] = useAsked(async () => (g.member && going ? (await call('Gatherings.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [] : []), () => false, []);
   useEffect(() => { void again(); }, [g.member, going, g.mine?.state, g.mine?.unlisted]);
+  useEffect(() => { if (people && people.length > going) void renew(); }, [people]); // Nobody is told of other people's answers.
   if (g.cancelled || (isOver(g) && !going)) return null;
   const more = isOver(g) ? dotted(arrived && say.arrived(arrived)) : dotted(room(g), waiting && say.waiting(waiting), maybe && say.maybe(maybe), arrived && say.arrived(arrived));
   const said = <>
@@ -164,7 +165,7 @@ function Tools({ g, renew }: Live) {
     <p class="acts">
       {lists && <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}><Icon name="people" small />{say.guestList}</button>}
       {isOn(g) && <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}><Icon name="event" small />{say.addToCalendar}</button>}
-      {changes && <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}><Icon name="settings" small />{say.manage}</button>}
+      {changes && <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}><Icon name="settings" small /><span class="roomy-word">{say.manage}</span></button>}
     </p>
   );
 }

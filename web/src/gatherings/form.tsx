@@ -14,6 +14,8 @@ import { post, refusal } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
 import { number, t } from '../text/all.ts';
 import { sentence } from '../tribes/parts.tsx';
+import { readersOf } from '../tribes/post.tsx';
+import { say as ofPosts } from '../tribes/words.ts';
 import { Audience, complete } from '../tribes/write.tsx';
 import type { Live } from './card.tsx';
 import { day, knows, ownZone, startingAt, wall, zoneName, type Walls } from './times.ts';
@@ -57,7 +59,7 @@ export function announce(conversation_id: number) {
   openSheet(() => {
     const part = partOf(plan);
     return (
-      <Form title={say.newEvent} action={say.announce} ready={Boolean(part.now.title.trim()) && complete(part.now.readers)} save={create}>
+      <Form title={say.newEvent} action={say.announce} ready={Boolean(part.now.title.trim()) && complete(part.now.readers)} save={create} note={ofPosts.visibleTo[readersOf(part.now.readers.kind, false)]}>
         <What {...part} />
         <h3>{say.when}</h3><Times {...part} /><Repeating {...part} />
         <WhereAndWho {...part} />
@@ -105,7 +107,8 @@ async function told({ title, description, address, area, point, seats, guests }:
   return { title: title.trim(), description: description.trim(), address: address.trim(), area, seats: Number(seats), guests };
 }
 
-function Form({ title, action, ready, save, children }: { title: string; action: string; ready: boolean; save: () => Promise<void>; children: ComponentChildren }) {
+/** The `note` of a Form stands beside its button, where it is seen however far the form was scrolled. */
+function Form({ title, action, ready, save, note, children }: { title: string; action: string; ready: boolean; save: () => Promise<void>; note?: string; children: ComponentChildren }) {
   const [busy, wrong] = [useSignal(false), useSignal('')];
   const submit = (e: Event) => {
     e.preventDefault();
@@ -118,7 +121,10 @@ function Form({ title, action, ready, save, children }: { title: string; action:
     <Sheet title={title}>
       <form class="form scroll founding planned" onSubmit={submit} onInput={() => { wrong.value = ''; }}>
         {children}
-        <footer class="ends"><p class="small wrong grow" role="alert">{wrong.value}</p><button class="button main" disabled={!open.value || !ready} aria-disabled={busy.value}>{action}</button></footer>
+        <footer class="ends">
+          <div class="grow small"><p class="wrong" role="alert">{wrong.value}</p>{note && !wrong.value && <p class="soft">{sentence(note)}</p>}</div>
+          <button class="button main" disabled={!open.value || !ready} aria-disabled={busy.value}>{action}</button>
+        </footer>
       </form>
     </Sheet>
   );

@@ -33,7 +33,7 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
 export const UpNext = ({ item }: { item: GatheringItem }) => <section class="card up-next" aria-label={say.next}><GatheringRow item={item} /></section>;
 
 const Subscribe = ({ tribe }: { tribe: number }) =>
-  <button class="button little" aria-haspopup="dialog" onClick={() => later(import('./calendar.tsx'), (m) => m.subscribe(tribe))}><Icon name="event" small />{say.subscribe}</button>;
+  <button class="button little" aria-haspopup="dialog" onClick={() => later(import('./calendar.tsx'), (m) => m.subscribe(tribe))}><Icon name="event" small /><span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span></button>;
 
 export function TribeEvents({ conversation, rights, member }: { conversation: number; rights: Rights; member: boolean }) {
   const recent = useSignal(false);

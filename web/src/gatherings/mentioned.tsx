@@ -24,7 +24,7 @@ export function GatheringNotice({ notice, title }: { notice: PostNotice; title: 
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
       {g ? <Leaf of={g} lit /> : <i class="face add gone"><Icon name="event" /></i>}
-      <span class="grow"><b class="three">{title}</b>
+      <span class="grow"><b>{title}</b>
         <span class="small soft three" dir="auto">{g ? dotted(g.title, beginning(g.starts_at!)) : g === null ? dotted(dialog(conversation_id)?.info?.name, say.isGone) : '…'}</span></span>
       <time class="small faint">{brief(at)}</time>
     </a>

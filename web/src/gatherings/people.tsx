@@ -62,7 +62,7 @@ const checksIn = (g: GatheringItem) => g.organises && isOn(g) && now() >= g.star
 
 async function checkIn({ conversation_id = 0, seq, date }: GatheringItem, whom: Pick<CheckInRequest, 'code' | 'user_id'>): Promise<Outcome> {
   const { user_id = '', guests = 0, again } = await post('Gatherings.CheckIn', { conversation_id, seq, date, ...whom });
-  return { warn: again, says: () => dotted((again ? say.cameBefore : say.welcome)(nameOf(person(user_id))), guests && say.withGuests(guests)) };
+  return { warn: again, says: () => (again ? say.cameBefore(nameOf(person(user_id))) : dotted(say.welcome(nameOf(person(user_id))), guests && say.withGuests(guests))) };
 }
 
 function ByCode({ g, does }: { g: GatheringItem; does: Deed }) {

@@ -24,8 +24,8 @@ export function now() {
 export const isOver = (g: GatheringItem) => g.ends_at! <= now();
 export const isOn = (g: GatheringItem) => !g.cancelled && !isOver(g);
 
-/** isFull is also true while seats are kept for the first who waits: nobody overtakes. */
-export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem) => seats > 0 && (going >= seats || waiting > 0);
+/** isFull says whether somebody with so many guests must wait. They also must while seats are kept for the first who waits: nobody overtakes. */
+export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem, guests = 0) => seats > 0 && (going + guests >= seats || waiting > 0);
 
 export const keyOf = (g: GatheringItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
 

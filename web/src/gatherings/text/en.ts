@@ -162,7 +162,7 @@ export const en = {
   openInCalendar: 'Open in my calendar program',
   newAddress: 'New address',
   endCalendar: 'End subscription',
-  renewSays: 'With either, this address stops working. It also does when you sign out another device.',
+  renewSays: 'This address stops working when you get a new one, end the subscription, or sign out another device.',
   renewed: 'This is the new address. The old one has stopped working.',
   ended: 'The address has stopped working.',
 };

@@ -160,7 +160,7 @@ export const zh: Words = {
   openInCalendar: '在日历应用中打开',
   newAddress: '更换链接',
   endCalendar: '结束订阅',
-  renewSays: '两种操作都会让此链接失效。让其他设备退出登录时，它也会失效。',
+  renewSays: '更换链接、结束订阅或让其他设备退出登录后，此链接即失效。',
   renewed: '这是新链接，旧链接已失效。',
   ended: '链接已失效。',
 };
