@@ -14,7 +14,7 @@ run:      ## build, then start a server with a small town in it; its store is in
 build:    ## build bin/kith
 	@scripts/build
 
-test:     ## everything that CI runs; installs node, npm, chromium, aiosmtpd through apt when it is root
+test:     ## everything that CI runs; installs node, npm, chromium, khal, aiosmtpd through apt when it is root
 	@scripts/test
 
 check: lint fresh ## what needs no running server: format, vet, staticcheck, generated code

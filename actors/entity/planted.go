@@ -41,7 +41,6 @@ const (
 	PostForMore           // a post for chosen people is shown to all members
 	PostForFewer          // a post for followers is not shown to them
 	SeatTwice             // the last seat of a gathering is given twice
-	QueueJumped           // a free seat goes to the last who waits
 	AddressForAll         // somebody without a seat is told the address of a gathering
 	bugs
 )
@@ -52,7 +51,7 @@ var bugNames = [bugs]string{
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
 	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once", "restriction-shed",
-	"ban-stops-at-thread", "post-for-more", "post-for-fewer", "seat-twice", "queue-jumped", "address-for-all",
+	"ban-stops-at-thread", "post-for-more", "post-for-fewer", "seat-twice", "address-for-all",
 }
 
 func (b Bug) String() string { return bugNames[b] }
@@ -70,8 +69,7 @@ func Planted(v Viewer, b Bug) bool { return v.view().reg.planted == b }
 // it, too, and other checks must find it.
 func (b Bug) Anywhere() Bug {
 	switch b {
-	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, RestrictionShed, CellShown, MoveShownAtOnce,
-		SeatTwice, QueueJumped:
+	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, RestrictionShed, CellShown, MoveShownAtOnce, SeatTwice:
 		return b
 	}
 	return NoBug

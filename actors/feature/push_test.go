@@ -577,3 +577,37 @@ func TestNoRowHasATokenAndNoneIsLeftOfAnErasedPerson(t *testing.T) {
 		t.Errorf("%d rows name her, want only the one that says that she was erased", p.rowsWith("dora-canary"))
 	}
 }
+
+// tribe returns one that ann has founded and bob has joined.
+func (p *pocket) tribe() uint64 {
+	id := p.run("ann", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
+	p.run("bob", "Groups.Join", "conversation_id: %d", id)
+	return id
+}
+
+func TestThePostsOfATribeArePushedOnceAnHour(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.say("ann", tribe, "first")
+	p.wantSent("at first", p.owe(), "Paddlers|Ann Lee: first")
+	p.say("ann", tribe, "second")
+	p.say("ann", tribe, "third")
+	p.say("ann", p.direct, "hello")
+	p.wantSent("within the hour", p.owe(), "Ann Lee|hello")
+	p.after(time.Hour)
+	p.wantSent("after it", p.owe(), "Paddlers|Ann Lee: third")
+}
+
+func TestWhatBecomesOfAGatheringIsPushedAlsoFromAMutedTribe(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
+	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
+	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	p.after(10 * time.Hour)
+	p.wantSent("a day before", p.owe(), "Paddlers|An event is tomorrow")
+	p.after(23 * time.Hour)
+	p.wantSent("an hour before", p.owe(), "Paddlers|An event begins in an hour")
+	p.revoke(tribe, seq)
+	p.wantSent("when it is deleted", p.owe(), "Paddlers|An event was called off")
+}

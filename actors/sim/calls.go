@@ -68,6 +68,7 @@ func (d *driver) next() *entity.Call {
 		{100, d.stroll}, {50, d.settleDown}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
 		{150, d.host}, {50, d.police}, {120, d.knock}, {80, d.setOut}, {1, d.walkOn},
 		{80, d.found}, {50, d.publish}, {40, d.quarrel}, {100, d.rule}, {15, d.judge}, {150, d.subscribe}, {300, d.discover},
+		{25, d.organise}, {4, d.rush},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()
@@ -179,7 +180,7 @@ func (d *driver) about(method string) []*talk {
 			return !t.group
 		case "Channels":
 			return !t.channel
-		case "Tribes", "Reports":
+		case "Tribes", "Reports", "Gatherings":
 			return !t.forum.tribe
 		case "Posts", "Comments", "Favourites", "Browsing":
 			return !t.hasPosts()

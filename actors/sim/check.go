@@ -130,6 +130,7 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 		c.queued.effects = append(c.queued.effects, c.oracle.event(e), c.oracle.heeded(e, turn))
 	}
 	c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes, false), c.oracle.markers(ref, out.Writes), c.oracle.signalled(ref, j, out), c.oracle.paged(ref, j, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.gathered(ref, j, turn.Now, out))
 }
 
 // compare repeats the Step on the model, with an empty cache.

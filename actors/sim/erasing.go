@@ -27,6 +27,7 @@ func (d *driver) erase(steps int) {
 		messages := entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool)
 		d.confide(who, messages)
 		d.confideReports(who, messages)
+		d.confideGatherings(who)
 		d.confideFile(who)
 		all = append(all, who)
 	}

@@ -388,6 +388,10 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongFed(c, reply.Posts)
 	case *pb.DiscoverResponse:
 		problem = o.wrongFound(c, reply.Found)
+	case *pb.GetGatheringResponse:
+		problem = o.wrongGatherings(c.Caller, reply.Gathering)
+	case interface{ GetGatherings() []*pb.GatheringItem }:
+		problem = o.wrongGatherings(c.Caller, reply.GetGatherings()...)
 	case *pb.LiveNowResponse:
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
 	case *pb.GetPeopleResponse:

@@ -29,7 +29,8 @@ type forum struct {
 	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
 	cases      []uint64               // ids of all that were reported
 
-	barred map[uint64]bool // by user number
+	barred     map[uint64]bool       // by user number
+	gatherings map[uint64]*gathering // by seq
 
 	under *talk             // the tribe of a group, or the tribe or page of a thread
 	post  uint64            // 0: it is no thread
@@ -39,7 +40,7 @@ type forum struct {
 func newForum() forum {
 	return forum{
 		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{},
-		barred: map[uint64]bool{}, wrote: map[string]uint64{},
+		barred: map[uint64]bool{}, wrote: map[string]uint64{}, gatherings: map[uint64]*gathering{},
 	}
 }
 
@@ -95,6 +96,8 @@ func (o *oracle) asked(c *entity.Call, reply proto.Message) {
 		address(reply.(*pb.SendResponse).Seq, req.Readers)
 	case *pb.CreatePollRequest:
 		address(reply.(*pb.CreatePollResponse).Seq, req.Readers)
+	case *pb.CreateGatheringRequest:
+		address(reply.(*pb.CreateGatheringResponse).Seq, req.Readers)
 	case *pb.ChangePostRequest:
 		address(req.Seq, req.Readers)
 	}

@@ -235,7 +235,7 @@ func (d *driver) compareTribes() {
 		case above != nil && slices.ContainsFunc(people, func(user string) bool { return t.present(user) && !above.present(user) }):
 			w.fail("%s has a member who is not in its tribe %s", t.ref, above.ref)
 		}
-		if t.hasPosts() {
+		if t.compareSeats(); t.hasPosts() {
 			d.readPosts(t)
 		}
 	}

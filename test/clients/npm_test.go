@@ -18,7 +18,7 @@ import (
 const leastMajor, leastMinor = 18, 19
 
 // install is the command that installs everything that may be missing.
-const install = "sudo apt-get install -y nodejs npm curl chromium && npm ci --prefix test/clients"
+const install = "sudo apt-get install -y nodejs npm curl chromium khal && npm ci --prefix test/clients"
 
 // requireTools fails the test if a program is missing. It does not skip the test,
 // because a run without the npm clients would then look successful.

@@ -72,7 +72,7 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 		return ended
 	}
 	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
-		next = tx.Now()
+		next = tx.Now().Add(time.Millisecond) // Later than the timer that may be running now.
 	}
 	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
 	return ended

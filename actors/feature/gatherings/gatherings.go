@@ -57,9 +57,11 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 	entity.After(signedOut),
 	entity.After(dialogLeft),
 }, Trial: entity.Trial{
-	Values:   map[string][]string{"title": {"Picnic"}, "zone": {"Europe/Berlin"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}},
-	Mark:     mark,
-	Together: []string{"Gatherings.Create", "Gatherings.Answer"},
+	Values: map[string][]string{
+		"title": {"Picnic"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}, "guests": {"0", "0", "1"}, "date": {"0", "1", "2"},
+		"state": {"GOING", "GOING", "MAYBE"}, "code": {""}, "tribe_id": {"0"},
+	},
+	Mark: mark,
 }}
 
 // Limits in characters. The first two are those of Discord.

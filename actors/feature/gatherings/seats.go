@@ -136,13 +136,11 @@ func (d date) fill(tx *entity.Tx, most int) (left int) {
 	return most
 }
 
-func (d date) firstWaiting(tx *entity.Tx) (member uint32) {
-	for _, ticket := range tickets.Scan(tx, d.withState(pb.Attendance_WAITING)) {
-		if member = ticket.Member; !tx.Planted(entity.QueueJumped) {
-			break
-		}
+func (d date) firstWaiting(v entity.Viewer) uint32 {
+	for _, ticket := range tickets.Scan(v, d.withState(pb.Attendance_WAITING)) {
+		return ticket.Member
 	}
-	return member
+	return 0
 }
 
 // enter stores the answer of a member who has none. Without a ticket it gets the next. It does nothing for nil.

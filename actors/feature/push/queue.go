@@ -27,7 +27,8 @@ const (
 	remindAfter = 30 * time.Second
 	// retryAfter is the pause after the first failure. Both double with each reminder, up to longestPause.
 	retryAfter = 5 * time.Second
-	// longestPause also bounds what a provider can ask for, and is the pause of a device that does not connect.
+	// longestPause also bounds what a provider can ask for, and is the pause of a device that does not connect, and
+	// between the posts of a tribe.
 	longestPause = time.Hour
 	// maxRefusals is after how many refusals in a row an endpoint of Web Push is given up. Users choose it, so it may be anybody's server.
 	maxRefusals = 3
@@ -315,7 +316,8 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 		n.Shown, n.Edited, n.Tried = req.Seq, req.Notice.Edited, false
 	}
 	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
-	if d.slowed(tx) && n.Shown != 0 && n.Turn == req.Notice.Turn {
+	digest := n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
+	if (digest || d.slowed(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(longestPause).UnixMilli()
 	}
 	if n.Turn == req.Notice.Turn {

@@ -1,0 +1,302 @@
+package sim
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf16"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/pb"
+)
+
+// The oracle gives out the seats of gatherings itself, from what people have asked for, and checks each notice that somebody has
+// moved up. Only the times of dates are read from rows: dates_test.go is about them.
+
+// A gathering is what the oracle knows about one.
+type gathering struct {
+	seats, guests      uint32
+	title, description string
+	dates              []*pb.Gathering_Date
+	lists              map[uint32][]*comer // by date, in the order of the answers
+	rushes             int                 // how often the driver has sent everybody there
+	over               map[uint32]bool     // dates that have ended at some time, whatever the clock says now
+}
+
+// A comer is somebody who has a seat, or waits for one.
+type comer struct {
+	user   string
+	guests uint32
+	waits  bool
+}
+
+// gathered returns a function that learns from a Step and checks it. It runs after those for the events.
+func (o *oracle) gathered(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
+	c, reply, writes := talked(ref, j, out), out.Reply, out.Writes
+	var seated []*pb.NotifyOfPostRequest
+	for _, tell := range out.Tells {
+		if notice, ok := tell.Call.Req.(*pb.NotifyOfPostRequest); ok && notice.Why == pb.PostNotice_SEATED {
+			seated = append(seated, notice)
+		}
+	}
+	return func() {
+		t := o.conversations[ref]
+		if t == nil || !t.forum.tribe {
+			return
+		}
+		if c != nil {
+			t.organised(c, reply)
+		}
+		t.dated(writes, now)
+		for _, n := range seated {
+			if g := t.forum.gatherings[n.Seq]; g != nil && !g.over[n.Date] && !g.movesUp(n.Date, n.UserId) {
+				o.w.fail("%s: %s moves up in gathering %d, although others come first or there is no room", ref, n.UserId, n.Seq)
+			}
+		}
+		if answered, ok := reply.(*pb.AnswerGatheringResponse); ok && c != nil {
+			req := c.Req.(*pb.AnswerGatheringRequest)
+			if problem := t.forum.gatherings[req.Seq].wrongAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
+				o.w.fail("%s: the answer of %s for gathering %d: %s", ref, c.Caller.User, req.Seq, problem)
+			}
+		}
+		for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
+			g := t.forum.gatherings[seq]
+			if slices.ContainsFunc(slices.Collect(maps.Keys(g.lists)), func(date uint32) bool { return g.comes(date) && !g.fits(date, 0) }) {
+				o.w.fail("%s: gathering %d has given out more than its %d seats", ref, seq, g.seats)
+			}
+		}
+	}
+}
+
+// organised learns from a command.
+func (t *talk) organised(c *entity.Call, reply proto.Message) {
+	all := t.forum.gatherings
+	switch req := c.Req.(type) {
+	case *pb.CreateGatheringRequest:
+		all[reply.(*pb.CreateGatheringResponse).Seq] = &gathering{
+			seats: req.Seats, guests: req.Guests, title: req.Title, description: req.Description, lists: map[uint32][]*comer{}, over: map[uint32]bool{},
+		}
+	case *pb.ChangeGatheringRequest:
+		g := all[req.Seq]
+		g.seats, g.guests = *cmp.Or(req.Seats, &g.seats), *cmp.Or(req.Guests, &g.guests)
+		g.title, g.description = *cmp.Or(req.Title, &g.title), *cmp.Or(req.Description, &g.description)
+		t.said[req.Seq].content = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{
+			Text:     strings.TrimSpace(g.title + "\n" + g.description),
+			Entities: []*pb.TextEntity{{Type: "gathering", Length: uint32(len(utf16.Encode([]rune(g.title))))}},
+		}}}
+	case *pb.AnswerGatheringRequest:
+		all[req.Seq].answered(max(1, req.Date), c.Caller.User, req)
+	case *pb.TurnAwayRequest:
+		all[req.Seq].answered(max(1, req.Date), req.UserId, nil)
+	}
+}
+
+func (g *gathering) answered(date uint32, user string, req *pb.AnswerGatheringRequest) {
+	switch own := g.find(date, user); {
+	case req.GetState() != pb.Attendance_GOING:
+		g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return c == own })
+	case own != nil:
+		own.guests = req.Guests
+	default:
+		g.lists[date] = append(g.lists[date], &comer{user, req.Guests, len(g.waiting(date)) > 0 || !g.fits(date, 1+req.Guests)})
+	}
+}
+
+// dated learns the dates, and forgets those that are over, gatherings that are gone, and people who have left.
+func (t *talk) dated(writes []entity.Write, now time.Time) {
+	for _, w := range writes {
+		row := &pb.Gathering{}
+		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Gathering" && w.End == nil && w.Val != nil && row.UnmarshalVT(w.Val) == nil {
+			if g := t.forum.gatherings[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
+				g.dates = row.Dates
+			}
+		}
+	}
+	maps.DeleteFunc(t.forum.gatherings, func(seq uint64, _ *gathering) bool { return !t.stands(seq) })
+	for _, g := range t.forum.gatherings {
+		for i, d := range g.dates {
+			date := uint32(i + 1)
+			g.over[date] = g.over[date] || d.EndsAt <= now.UnixMilli()
+			g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return !t.present(c.user) })
+		}
+	}
+}
+
+// movesUp gives somebody a seat, and reports whether it was their turn.
+func (g *gathering) movesUp(date uint32, user string) bool {
+	next := g.due(date)
+	if next == nil || next.user != user {
+		return false
+	}
+	next.guests, next.waits = min(next.guests, g.guests), false
+	return true
+}
+
+// due returns the first who waits if there is room for them.
+func (g *gathering) due(date uint32) *comer {
+	if all := g.waiting(date); len(all) > 0 && g.fits(date, 1+min(all[0].guests, g.guests)) {
+		return all[0]
+	}
+	return nil
+}
+
+func (g *gathering) comes(date uint32) bool { return !g.over[date] && !g.dates[date-1].Cancelled }
+
+func (g *gathering) fits(date, more uint32) bool {
+	return g.seats == 0 || g.taken(date)+more <= g.seats
+}
+
+func (g *gathering) taken(date uint32) (seats uint32) {
+	for _, c := range g.lists[date] {
+		if !c.waits {
+			seats += 1 + c.guests
+		}
+	}
+	return seats
+}
+
+func (g *gathering) waiting(date uint32) []*comer {
+	return slices.DeleteFunc(slices.Clone(g.lists[date]), func(c *comer) bool { return !c.waits })
+}
+
+func (g *gathering) find(date uint32, user string) *comer {
+	if i := slices.IndexFunc(g.lists[date], func(c *comer) bool { return c.user == user }); i >= 0 {
+		return g.lists[date][i]
+	}
+	return nil
+}
+
+func (g *gathering) wrongAttendance(date uint32, user string, got *pb.Attendance) string {
+	own := g.find(date, user)
+	seated, place := own != nil && !own.waits, uint32(slices.Index(g.waiting(date), own)+1)
+	if !g.over[date] && (seated != (got.GetState() == pb.Attendance_GOING) || place != got.GetPlace()) {
+		return fmt.Sprintf("it is %v, but they have a seat: %v, and wait on place %d", got, seated, place)
+	}
+	return ""
+}
+
+// wrongGatherings describes the error in dates that were returned to a user, or returns "".
+func (o *oracle) wrongGatherings(who entity.Caller, items ...*pb.GatheringItem) string {
+	for _, item := range items {
+		t := o.talk(entity.Conversation(who.Tenant, item.ConversationId))
+		if !t.reads(who.User, item.Seq) {
+			return fmt.Sprintf("it has gathering %d, which they may not read", item.Seq)
+		}
+		g, organises := t.forum.gatherings[item.Seq], t.said[item.Seq].by == who.User && t.present(who.User)
+		switch own := g.find(item.Date, who.User); {
+		case g.over[item.Date] || t.dissolved != 0:
+		case item.Address != "" && !organises && (own == nil || own.waits):
+			return "it has an address, although they have no seat"
+		case t.discusses(who.User, item.Seq) && (item.Going != g.taken(item.Date) || int(item.Waiting) != len(g.waiting(item.Date))):
+			return fmt.Sprintf("%d seats are taken, and %d people wait", g.taken(item.Date), len(g.waiting(item.Date)))
+		default:
+			if problem := g.wrongAttendance(item.Date, who.User, item.Mine); problem != "" {
+				return problem
+			}
+		}
+	}
+	return ""
+}
+
+// compareSeats checks, when all timers have run, that nobody waits for a seat that is free.
+func (t *talk) compareSeats() {
+	for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
+		g := t.forum.gatherings[seq]
+		for i, d := range g.dates {
+			if date := uint32(i + 1); g.comes(date) && d.EndsAt > t.oracle.w.core.Now().UnixMilli() && g.due(date) != nil {
+				t.oracle.w.fail("%s: at the end %s still waits for a free seat of gathering %d", t.ref, g.due(date).user, seq)
+			}
+		}
+	}
+}
+
+// organise plans that somebody announces a gathering with few seats.
+func (d *driver) organise() {
+	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.gatherings) > 1 })) {
+		return
+	}
+	req := d.gathering(d.talk.ref.ID, "The pier")
+	if d.one(3) {
+		req.Repetition = &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}
+	}
+	if d.one(3) {
+		req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
+	}
+	d.planOneOf(d.pick(d.talk.owner(), d.talk.owner(), d.pick(people...)), req)
+	d.pause()
+}
+
+// gathering returns one that ends during the simulation, or has a reminder in it, or neither.
+func (d *driver) gathering(tribe uint64, address string) *pb.CreateGatheringRequest {
+	starts := d.w.core.Now().UTC().Add([]time.Duration{time.Minute, 62 * time.Minute, 24*time.Hour + 2*time.Minute, 900 * time.Hour}[d.w.rng.IntN(4)])
+	seats := 1 + d.w.rng.Uint32N(2)
+	return &pb.CreateGatheringRequest{
+		RequestId: d.text("request_id"), ConversationId: tribe, Title: "Picnic", Address: address, Seats: seats, Guests: d.w.rng.Uint32N(seats),
+		Zone: "UTC", Starts: localTime(starts), Ends: localTime(starts.Add(3 * time.Minute)),
+	}
+}
+
+func localTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04") }
+
+// rush plans that everybody wants a seat, and then that some give theirs back, and the organiser changes something.
+func (d *driver) rush() {
+	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return t.unrushed() == 0 })) {
+		return
+	}
+	t := d.talk
+	id, seq, all := t.ref.ID, t.unrushed(), d.shuffled()
+	t.forum.gatherings[seq].rushes++
+	for _, user := range all {
+		if !t.present(user) {
+			d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
+		}
+		d.planOneOf(user, &pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_GOING, Guests: d.w.rng.Uint32N(4) / 3})
+	}
+	d.pause()
+	d.planOneOf(all[0],
+		&pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_NOT_GOING}, &pb.AnswerGatheringRequest{ConversationId: id, Seq: seq},
+		&pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_MAYBE}, &pb.LeaveRequest{ConversationId: id})
+	later := d.gathering(id, "")
+	d.planOneOf(t.said[seq].by,
+		&pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
+		&pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
+		&pb.TurnAwayRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
+		&pb.MoveGatheringRequest{ConversationId: id, Seq: seq, Starts: later.Starts, Ends: later.Ends})
+	d.pause()
+	for _, user := range all[1:] {
+		d.planOneOf(user, &pb.GetGatheringRequest{ConversationId: id, Seq: seq}, &pb.ListGatheringsRequest{ConversationId: id}, &pb.MyGatheringsRequest{})
+	}
+}
+
+// unrushed returns the seq of the last gathering to which the driver has not sent everybody twice, or 0.
+func (t *talk) unrushed() (last uint64) {
+	for seq, g := range t.forum.gatherings {
+		if g.rushes < 2 {
+			last = max(last, seq)
+		}
+	}
+	return last
+}
+
+// confideGatherings makes somebody announce gatherings with the canary as their address, and take a seat at those of others.
+func (d *driver) confideGatherings(who entity.Caller) {
+	d.submit(who, "Calendars.Open", &pb.OpenCalendarRequest{})
+	for _, t := range d.about("Tribes.") {
+		if t.ref.Tenant != who.Tenant {
+			continue
+		}
+		d.submit(who, "Gatherings.Create", d.gathering(t.ref.ID, canary))
+		for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
+			d.submit(who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: t.ref.ID, Seq: seq, State: pb.Attendance_GOING})
+			d.submit(t.as(t.said[seq].by), "Gatherings.CheckIn", &pb.CheckInRequest{ConversationId: t.ref.ID, Seq: seq, UserId: who.User})
+		}
+	}
+	d.w.settle()
+}

@@ -1,0 +1,220 @@
+package clients
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// An outing is a gathering in a public tribe. Its first date is a day before the clocks of Berlin are next put forward.
+type outing struct {
+	tribe, seq uint64
+	first      time.Time
+}
+
+const (
+	outingTitle = `Paddle; tea, and 茶 \ "more"`
+	// outingWords would end the event if they were not escaped, and are folded within a character.
+	outingWords = "Bring a mug.\nEND:VEVENT\nПриходите пораньше, у нас будет чай, пироги и разговоры о приливах 🛶"
+)
+
+func newOuting(t *testing.T, organiser *person, more object, members ...*person) outing {
+	lastOfMarch := time.Date(time.Now().Year()+1, time.March, 31, 10, 0, 0, 0, time.UTC)
+	o := outing{first: lastOfMarch.AddDate(0, 0, -int(lastOfMarch.Weekday())-1)}
+	o.tribe = organiser.post(t, "Tribes.Create", object{"request_id": "tribe", "name": organiser.id, "visibility": "PUBLIC"}).number(t, "conversation_id")
+	together(members, func(p *person) {
+		if _, err := p.try(t, "Groups.Join", object{"conversation_id": o.tribe}); err != nil {
+			t.Error(err)
+		}
+	})
+	more["conversation_id"], more["title"], more["description"], more["address"] = o.tribe, outingTitle, outingWords, "Pier 4, left"
+	more["zone"], more["starts"], more["ends"] = "Europe/Berlin", o.first.Format("2006-01-02T15:04"), o.first.Add(time.Hour).Format("2006-01-02T15:04")
+	o.seq = organiser.post(t, "Gatherings.Create", more).number(t, "seq")
+	return o
+}
+
+func (o outing) with(req object) object {
+	req["conversation_id"], req["seq"] = o.tribe, o.seq
+	return req
+}
+
+// together does something for all people, over as many connections as one address may have.
+func together(people []*person, do func(*person)) {
+	var all sync.WaitGroup
+	turns := make(chan struct{}, 50)
+	for _, p := range people {
+		all.Go(func() {
+			turns <- struct{}{}
+			do(p)
+			<-turns
+		})
+	}
+	all.Wait()
+}
+
+func TestAThousandAtOnceGetEachSeatAndEachPlaceOnce(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	names := make([]string, 1001)
+	for i := range names {
+		names[i] = fmt.Sprint("p", i)
+	}
+	people := s.people("plain", names...)
+	o := newOuting(t, people[0], object{"seats": 100}, people[1:]...)
+
+	var mu sync.Mutex
+	var seated []*person
+	waiting := map[uint64]*person{}
+	together(people[1:], func(p *person) {
+		reply, err := p.try(t, "Gatherings.Answer", o.with(object{"state": "GOING"}))
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			t.Error(err)
+		} else if mine := object(reply.at("mine").(map[string]any)); mine["state"] == "GOING" {
+			seated = append(seated, p)
+		} else {
+			waiting[mine.number(t, "place")] = p
+		}
+	})
+	if len(seated) != 100 || len(waiting) != 900 || waiting[900] == nil {
+		t.Fatalf("%d have seats, and there are %d places on the waiting list; want 100 and 900", len(seated), len(waiting))
+	}
+	together(seated[:60], func(p *person) {
+		if _, err := p.try(t, "Gatherings.Answer", o.with(object{"state": "NOT_GOING"})); err != nil {
+			t.Error(err)
+		}
+	})
+	must(t, s.kill())
+	must(t, s.run())
+	want := slices.Clone(seated[60:])
+	for place := range uint64(60) {
+		want = append(want, waiting[place+1])
+	}
+	got := people[0].post(t, "Gatherings.People", o.with(object{}))
+	for _, one := range got.list("people") {
+		want = slices.DeleteFunc(want, func(p *person) bool { return p.id == one["user_id"] })
+	}
+	if len(want) > 0 || got["cursor"] != nil {
+		t.Errorf("%d of those whose turn it was have no seat, or others have one: %v", len(want), got["cursor"])
+	}
+}
+
+func TestCalendarProgramsReadWhatSomebodyGoesTo(t *testing.T) {
+	t.Parallel()
+	requireNode(t)
+	requireTools(t, "khal")
+	s := everybody.node(t)
+	people := s.people("plain", "ann", "bob", "cat")
+	ann, bob, cat := people[0], people[1], people[2]
+	o := newOuting(t, ann, object{"seats": 1, "repetition": object{"every": "DAY", "times": 4}}, bob, cat)
+	cat.post(t, "Gatherings.Answer", o.with(object{"date": 2, "state": "GOING"}))
+	for date := 1; date <= 3; date++ {
+		bob.post(t, "Gatherings.Answer", o.with(object{"date": date, "state": "GOING"}))
+	}
+	ann.post(t, "Gatherings.Cancel", o.with(object{"date": 3}))
+	bob.post(t, "Calendars.Open", object{})
+	url := s.url(bob.post(t, "Calendars.List", object{}).list("calendars")[0]["path"].(string))
+
+	line := func(day int, address, status string) string {
+		return strings.Join([]string{o.first.AddDate(0, 0, day).Format("2006-01-02 15:04"), outingTitle, address, status, outingWords}, "|") + "\n"
+	}
+	read := func(want string) {
+		t.Helper()
+		if got := output(t, exec.Command("node", "npm/calendar.mjs", url)); got != want {
+			t.Errorf("ical.js reads\n%s\nwant\n%s", got, want)
+		}
+		if got := khal(t, url, o.first); got != want {
+			t.Errorf("khal reads\n%s\nwant\n%s", got, want)
+		}
+	}
+	read(line(0, "Pier 4, left", "CONFIRMED") + line(1, "", "TENTATIVE") + line(2, "", "CANCELLED"))
+	cat.post(t, "Gatherings.Answer", o.with(object{"date": 2}))
+	read(line(0, "Pier 4, left", "CONFIRMED") + line(1, "Pier 4, left", "CONFIRMED") + line(2, "", "CANCELLED"))
+
+	ann.post(t, "Groups.Remove", object{"conversation_id": o.tribe, "user_id": bob.id})
+	if _, _, body := get(t, url); strings.Contains(string(body), "VEVENT") {
+		t.Errorf("after a ban the calendar has %s", body)
+	}
+}
+
+// khal returns what that program lists of a calendar, for a week from a day on.
+func khal(t *testing.T, url string, from time.Time) string {
+	dir := t.TempDir()
+	_, _, body := get(t, url)
+	must(t, os.WriteFile(filepath.Join(dir, "kith.ics"), body, 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, "config"), fmt.Appendf(nil, `[calendars]
+[[kith]]
+path = %[1]s/events
+[sqlite]
+path = %[1]s/khal.db
+[locale]
+local_timezone = Europe/Berlin
+default_timezone = Europe/Berlin
+timeformat = %%H:%%M
+dateformat = %%Y-%%m-%%d
+longdateformat = %%Y-%%m-%%d
+datetimeformat = %%Y-%%m-%%d %%H:%%M
+longdatetimeformat = %%Y-%%m-%%d %%H:%%M
+`, dir), 0o600))
+	run := func(args ...string) string {
+		cmd := exec.Command("khal", append([]string{"-c", filepath.Join(dir, "config")}, args...)...)
+		cmd.Env = append(os.Environ(), "PYTHONUTF8=1")
+		return output(t, cmd)
+	}
+	run("import", "--batch", filepath.Join(dir, "kith.ics"))
+	listed := run("list", "--day-format", "", "--format", "{start}|{title}|{location}|{status}|{description}", from.Format(time.DateOnly), "7d")
+	return strings.ReplaceAll(listed, " |", "|") // It puts a space after the status.
+}
+
+func output(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	var complaints strings.Builder
+	cmd.Stderr = &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd.Path, err, &complaints)
+	}
+	return string(out)
+}
+
+func TestACalendarIsASecretAndCannotBeAskedForAllTheTime(t *testing.T) {
+	t.Parallel()
+	s := everybody.node(t)
+	ann := s.people("plain", "ann")[0]
+	o := newOuting(t, ann, object{})
+	open := func() string {
+		ann.post(t, "Calendars.Open", object{"tribe_id": o.tribe})
+		return s.url(ann.post(t, "Calendars.List", object{}).list("calendars")[0]["path"].(string))
+	}
+	old, url := open(), open()
+	tribeAt := strings.LastIndex(url, "/") + 20
+	for _, wrong := range []string{old, url[:tribeAt] + "zz" + url[tribeAt+2:], strings.TrimSuffix(url, ".ics"), s.url("/calendar/" + strings.Repeat("_", 48) + ".ics"), s.url("/calendar/")} {
+		if status, _, body := get(t, wrong); status != http.StatusNotFound || !strings.Contains(string(body), "no such calendar") {
+			t.Errorf("%s: status %d with %s, want 404", wrong, status, body)
+		}
+	}
+	_, header, _ := get(t, url)
+	req, err := http.NewRequest(http.MethodGet, url, nil)
+	must(t, err)
+	req.Header.Set("If-None-Match", header.Get("ETag"))
+	var statuses []int
+	for range 40 {
+		resp, err := httpClient.Do(req)
+		must(t, err)
+		_, err = readAll(resp)
+		must(t, err)
+		statuses = append(statuses, resp.StatusCode)
+	}
+	if statuses[0] != http.StatusNotModified || slices.Index(statuses, http.StatusTooManyRequests) < 19 {
+		t.Errorf("a program that asks all the time gets %v, want 304 and then 429", statuses)
+	}
+	ann.post(t, "Gatherings.Mine", object{}) // Its owner notices nothing.
+}
