@@ -100,7 +100,7 @@ func (m *Memory) Sweep(r *Registry, turn Turn) Outcome {
 
 // sweep deletes what has expired, and sets the timer again if there is more.
 func (m *Memory) sweep(r *Registry, turn Turn, changes ...*change) Outcome {
-	tx := m.begin(r, &Call{To: m.ref}, turn)
+	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, turn) // Its tells may ask, within this tenant.
 	tx.notePast()
 	tx.dropTimer(sweepName)
 	for _, c := range changes {
