@@ -272,3 +272,35 @@ func TestFindingAndRecommendingShareThirtyRequestsAMinute(t *testing.T) {
 		}
 	}
 }
+
+func TestAListingGoesWithItsTribeToAnotherOwner(t *testing.T) {
+	d := newDiscussion(t, 3)
+	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
+	d.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	for _, gone := range d.people[:2] {
+		d.deleteAccount(gone)
+		if got := d.discovers(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.rowsOfTable("ShelfEntry") != 1 {
+			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.rowsOfTable("ShelfEntry"))
+		}
+	}
+}
+
+func TestFeedAndDiscoveryWorkWithTheFewestQueriesThatAPolicyAllows(t *testing.T) {
+	s := newServer(t)
+	me := s.signUp("reader")
+	for i := range 120 {
+		owner := s.signUp(fmt.Sprint("owner", i))
+		id := s.founds(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i), Tags: []string{fmt.Sprint("tag", i%10)}})
+		if s.announces(owner, id, "Walk", pb.Readers_PUBLIC); i < 100 {
+			s.enter(me, id)
+		}
+	}
+	s.limit("query_asks", 200)
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
+	feed := do[*pb.ListFeedResponse](s, me, "Feed.List", &pb.ListFeedRequest{})
+	found := do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "walk"})
+	picked := do[*pb.RecommendResponse](s, me, "Discovery.Recommend", &pb.RecommendRequest{})
+	if len(feed.Posts) == 0 || !feed.Partial || len(found.Found) != 20 || len(picked.Recommended) == 0 {
+		t.Errorf("%d posts (partial: %v), %d results and %d recommendations", len(feed.Posts), feed.Partial, len(found.Found), len(picked.Recommended))
+	}
+}

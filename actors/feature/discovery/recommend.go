@@ -88,13 +88,19 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 	for _, row := range req.Dismissed {
 		p.passed[pb.DismissedKey{Conversation: row.ConversationId, Post: row.Seq}] = true
 	}
-	leads := p.leads(req.District)
+	var err error
+	v.Unlimited(func() { err = p.fill(req.District) }) // The constants above bound it, at more queries than the smallest policy has.
+	return &p.resp, err
+}
+
+func (p *picking) fill(district string) error {
+	leads := p.leads(district)
 	for _, l := range leads {
 		s, err := parseSought(l.sought)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		l.hits, _ = hitsOf(v, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsOfLead)
+		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsOfLead)
 	}
 	for more := true; more; {
 		more = false
@@ -102,7 +108,7 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 			more = p.next(l) || more
 		}
 	}
-	return &p.resp, nil
+	return nil
 }
 
 // leads returns the reasons that the caller has. Their sorts take turns, so that many tags leave room for the others.
