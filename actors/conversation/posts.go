@@ -101,6 +101,9 @@ func Address(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
 	case kind == pb.Readers_MEMBERS, kind == pb.Readers_FOLLOWERS && info.Type == pb.Conversation_PAGE:
 		kind = pb.Readers_KIND_UNSPECIFIED // Most posts then need no row.
 	}
+	if kind != row.Kind {
+		row.OnWeb = kind == pb.Readers_PUBLIC && OnWeb(v)
+	}
 	row.Kind, row.Chosen = kind, nil
 	for i, id := range readers.UserIds {
 		m, here := Member(v, id)
@@ -181,6 +184,9 @@ func (r *Reader) Member() *pb.Member {
 	return nil
 }
 
+// Asked returns how many authors have been asked so far.
+func (r *Reader) Asked() int { return len(r.shown) }
+
 // Reads reports whether an event is a post that stands, and that the person may read.
 func (r *Reader) Reads(e *entity.Event) bool {
 	kind, may := r.admits(e)
@@ -210,6 +216,8 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
 	switch kind = row.GetKind(); {
+	case r.who.IsNobody():
+		may = PostOnWeb(r.v, e) && !orphaned(e)
 	case !present(r.member):
 		may = kind == pb.Readers_PUBLIC && r.Visits() && !orphaned(e)
 	case !(entity.Reach{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
@@ -237,6 +245,9 @@ func orphaned(e *entity.Event) bool {
 
 // Visits reports whether the person may read public posts without being a member.
 func (r *Reader) Visits() bool {
+	if r.who.IsNobody() {
+		return OnWeb(r.v)
+	}
 	info := Of(r.v)
 	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
 }

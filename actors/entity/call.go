@@ -37,6 +37,9 @@ func KeyCaller(t Tenant, key, user string) Caller {
 // IsTenant reports whether a server key makes the call in nobody's name.
 func (c Caller) IsTenant() bool { return c.Number == tenantNumber }
 
+// IsNobody reports whether the call is made for somebody who is not signed in.
+func (c Caller) IsNobody() bool { return c.User == "" && c.Number != 0 && !c.IsTenant() }
+
 // Key returns the name of the server key that makes the call, or "".
 func (c Caller) Key() string {
 	if name, ok := strings.CutPrefix(c.Device, keyDevice); ok {

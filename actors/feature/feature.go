@@ -5,6 +5,7 @@ import (
 	"kith/actors/feature/accessories"
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
+	"kith/actors/feature/albums"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/channels"
@@ -75,6 +76,7 @@ var All = []entity.Feature{
 	posts.Feature,
 	comments.Feature,
 	gatherings.Feature,
+	albums.Feature,
 	browsing.Feature,
 	search.Feature,
 	feed.Feature,

@@ -24,31 +24,32 @@ const (
 type AdminAct_What int32
 
 const (
-	AdminAct_WHAT_UNSPECIFIED AdminAct_What = 0
-	AdminAct_JOINED           AdminAct_What = 1 // how. Not in a channel, like LEFT: its subscribers stay anonymous.
-	AdminAct_LEFT             AdminAct_What = 2
-	AdminAct_REMOVED          AdminAct_What = 3 // Without a ban.
-	AdminAct_BANNED           AdminAct_What = 4 // until
-	AdminAct_UNBANNED         AdminAct_What = 5
-	AdminAct_RESTRICTED       AdminAct_What = 6  // denies, until. Without denies, the restriction was lifted.
-	AdminAct_RANK_CHANGED     AdminAct_What = 7  // role
-	AdminAct_ROLE_CREATED     AdminAct_What = 8  // name, allows, denies
-	AdminAct_ROLE_CHANGED     AdminAct_What = 9  // name, allows, denies: as it is now.
-	AdminAct_ROLE_DELETED     AdminAct_What = 10 // name, allows, denies
-	AdminAct_ROLE_GIVEN       AdminAct_What = 11 // name
-	AdminAct_ROLE_TAKEN       AdminAct_What = 12 // name
-	AdminAct_TITLE_SET        AdminAct_What = 13 // name
-	AdminAct_SETTING_CHANGED  AdminAct_What = 14 // name, from, to
-	AdminAct_LINK_CREATED     AdminAct_What = 15 // name, until
-	AdminAct_LINK_REVOKED     AdminAct_What = 16 // name
-	AdminAct_REQUEST_DECLINED AdminAct_What = 17
-	AdminAct_PINNED           AdminAct_What = 18 // seq
-	AdminAct_UNPINNED         AdminAct_What = 19 // seq; 0: all.
-	AdminAct_EDITED           AdminAct_What = 20 // seq, before, after
-	AdminAct_DELETED          AdminAct_What = 21 // seq, before
-	AdminAct_ALL_DELETED      AdminAct_What = 22 // All messages of the person. Their texts are not kept.
-	AdminAct_REPORT_DECIDED   AdminAct_What = 23 // name: what was decided.
-	AdminAct_COMMENT_DELETED  AdminAct_What = 24 // Of the person. seq: its post. Its text is not kept.
+	AdminAct_WHAT_UNSPECIFIED   AdminAct_What = 0
+	AdminAct_JOINED             AdminAct_What = 1 // how. Not in a channel, like LEFT: its subscribers stay anonymous.
+	AdminAct_LEFT               AdminAct_What = 2
+	AdminAct_REMOVED            AdminAct_What = 3 // Without a ban.
+	AdminAct_BANNED             AdminAct_What = 4 // until
+	AdminAct_UNBANNED           AdminAct_What = 5
+	AdminAct_RESTRICTED         AdminAct_What = 6  // denies, until. Without denies, the restriction was lifted.
+	AdminAct_RANK_CHANGED       AdminAct_What = 7  // role
+	AdminAct_ROLE_CREATED       AdminAct_What = 8  // name, allows, denies
+	AdminAct_ROLE_CHANGED       AdminAct_What = 9  // name, allows, denies: as it is now.
+	AdminAct_ROLE_DELETED       AdminAct_What = 10 // name, allows, denies
+	AdminAct_ROLE_GIVEN         AdminAct_What = 11 // name
+	AdminAct_ROLE_TAKEN         AdminAct_What = 12 // name
+	AdminAct_TITLE_SET          AdminAct_What = 13 // name
+	AdminAct_SETTING_CHANGED    AdminAct_What = 14 // name, from, to
+	AdminAct_LINK_CREATED       AdminAct_What = 15 // name, until
+	AdminAct_LINK_REVOKED       AdminAct_What = 16 // name
+	AdminAct_REQUEST_DECLINED   AdminAct_What = 17
+	AdminAct_PINNED             AdminAct_What = 18 // seq
+	AdminAct_UNPINNED           AdminAct_What = 19 // seq; 0: all.
+	AdminAct_EDITED             AdminAct_What = 20 // seq, before, after
+	AdminAct_DELETED            AdminAct_What = 21 // seq, before
+	AdminAct_ALL_DELETED        AdminAct_What = 22 // All messages of the person. Their texts are not kept.
+	AdminAct_REPORT_DECIDED     AdminAct_What = 23 // name: what was decided.
+	AdminAct_COMMENT_DELETED    AdminAct_What = 24 // Of the person. seq: its post. Its text is not kept.
+	AdminAct_ALBUM_ITEM_REMOVED AdminAct_What = 30 // seq: of the album.
 )
 
 // Enum value maps for AdminAct_What.
@@ -79,33 +80,35 @@ var (
 		22: "ALL_DELETED",
 		23: "REPORT_DECIDED",
 		24: "COMMENT_DELETED",
+		30: "ALBUM_ITEM_REMOVED",
 	}
 	AdminAct_What_value = map[string]int32{
-		"WHAT_UNSPECIFIED": 0,
-		"JOINED":           1,
-		"LEFT":             2,
-		"REMOVED":          3,
-		"BANNED":           4,
-		"UNBANNED":         5,
-		"RESTRICTED":       6,
-		"RANK_CHANGED":     7,
-		"ROLE_CREATED":     8,
-		"ROLE_CHANGED":     9,
-		"ROLE_DELETED":     10,
-		"ROLE_GIVEN":       11,
-		"ROLE_TAKEN":       12,
-		"TITLE_SET":        13,
-		"SETTING_CHANGED":  14,
-		"LINK_CREATED":     15,
-		"LINK_REVOKED":     16,
-		"REQUEST_DECLINED": 17,
-		"PINNED":           18,
-		"UNPINNED":         19,
-		"EDITED":           20,
-		"DELETED":          21,
-		"ALL_DELETED":      22,
-		"REPORT_DECIDED":   23,
-		"COMMENT_DELETED":  24,
+		"WHAT_UNSPECIFIED":   0,
+		"JOINED":             1,
+		"LEFT":               2,
+		"REMOVED":            3,
+		"BANNED":             4,
+		"UNBANNED":           5,
+		"RESTRICTED":         6,
+		"RANK_CHANGED":       7,
+		"ROLE_CREATED":       8,
+		"ROLE_CHANGED":       9,
+		"ROLE_DELETED":       10,
+		"ROLE_GIVEN":         11,
+		"ROLE_TAKEN":         12,
+		"TITLE_SET":          13,
+		"SETTING_CHANGED":    14,
+		"LINK_CREATED":       15,
+		"LINK_REVOKED":       16,
+		"REQUEST_DECLINED":   17,
+		"PINNED":             18,
+		"UNPINNED":           19,
+		"EDITED":             20,
+		"DELETED":            21,
+		"ALL_DELETED":        22,
+		"REPORT_DECIDED":     23,
+		"COMMENT_DELETED":    24,
+		"ALBUM_ITEM_REMOVED": 30,
 	}
 )
 
@@ -412,7 +415,7 @@ var File_actors_conversation_audit_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe7\x06\n" +
+	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xff\x06\n" +
 	"\bAdminAct\x12*\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x16.kith.v1.AdminAct.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -429,7 +432,7 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\x03how\x18\f \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x12\x10\n" +
 	"\x03seq\x18\r \x01(\x04R\x03seq\x12(\n" +
 	"\x06before\x18\x0e \x01(\v2\x10.kith.v1.ContentR\x06before\x12&\n" +
-	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\"\x9c\x03\n" +
+	"\x05after\x18\x0f \x01(\v2\x10.kith.v1.ContentR\x05after\"\xb4\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -463,7 +466,8 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\aDELETED\x10\x15\x12\x0f\n" +
 	"\vALL_DELETED\x10\x16\x12\x12\n" +
 	"\x0eREPORT_DECIDED\x10\x17\x12\x13\n" +
-	"\x0fCOMMENT_DELETED\x10\x18\"\xc1\x01\n" +
+	"\x0fCOMMENT_DELETED\x10\x18\x12\x16\n" +
+	"\x12ALBUM_ITEM_REMOVED\x10\x1e\"\xc1\x01\n" +
 	"\vAdminLogRow\x12#\n" +
 	"\x03act\x18\x01 \x01(\v2\x11.kith.v1.AdminActR\x03act\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x12\n" +

@@ -81,27 +81,31 @@ const (
 	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
 	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
 	// The post is a gathering for which the user has answered.
-	PostNotice_SEATED      PostNotice_Why = 4 // They have moved up from the waiting list.
-	PostNotice_TURNED_AWAY PostNotice_Why = 5 // By the organiser.
-	PostNotice_RESCHEDULED PostNotice_Why = 6 // Its time or its place has changed.
-	PostNotice_CALLED_OFF  PostNotice_Why = 7 // The post may be gone, too.
-	PostNotice_TOMORROW    PostNotice_Why = 8
-	PostNotice_IN_AN_HOUR  PostNotice_Why = 9
+	PostNotice_SEATED        PostNotice_Why = 4 // They have moved up from the waiting list.
+	PostNotice_TURNED_AWAY   PostNotice_Why = 5 // By the organiser.
+	PostNotice_RESCHEDULED   PostNotice_Why = 6 // Its time or its place has changed.
+	PostNotice_CALLED_OFF    PostNotice_Why = 7 // The post may be gone, too.
+	PostNotice_TOMORROW      PostNotice_Why = 8
+	PostNotice_IN_AN_HOUR    PostNotice_Why = 9
+	PostNotice_PLEA_ANSWERED PostNotice_Why = 16 // The post is an album, and a plea of the user has ended: see Albums.Plead.
+	PostNotice_PLEADED       PostNotice_Why = 17 // The post is an album, and the user can answer a plea.
 )
 
 // Enum value maps for PostNotice_Why.
 var (
 	PostNotice_Why_name = map[int32]string{
-		0: "WHY_UNSPECIFIED",
-		1: "COMMENTED",
-		2: "REPLIED",
-		3: "MENTIONED",
-		4: "SEATED",
-		5: "TURNED_AWAY",
-		6: "RESCHEDULED",
-		7: "CALLED_OFF",
-		8: "TOMORROW",
-		9: "IN_AN_HOUR",
+		0:  "WHY_UNSPECIFIED",
+		1:  "COMMENTED",
+		2:  "REPLIED",
+		3:  "MENTIONED",
+		4:  "SEATED",
+		5:  "TURNED_AWAY",
+		6:  "RESCHEDULED",
+		7:  "CALLED_OFF",
+		8:  "TOMORROW",
+		9:  "IN_AN_HOUR",
+		16: "PLEA_ANSWERED",
+		17: "PLEADED",
 	}
 	PostNotice_Why_value = map[string]int32{
 		"WHY_UNSPECIFIED": 0,
@@ -114,6 +118,8 @@ var (
 		"CALLED_OFF":      7,
 		"TOMORROW":        8,
 		"IN_AN_HOUR":      9,
+		"PLEA_ANSWERED":   16,
+		"PLEADED":         17,
 	}
 )
 
@@ -2167,7 +2173,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
-	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"\xd1\x03\n" +
+	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"\xf1\x03\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -2175,7 +2181,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x03why\x18\x03 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06unread\x18\x05 \x01(\bR\x06unread\x12\x12\n" +
-	"\x04date\x18\x06 \x01(\rR\x04date\"\xa1\x01\n" +
+	"\x04date\x18\x06 \x01(\rR\x04date\"\xc1\x01\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
@@ -2189,7 +2195,9 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"CALLED_OFF\x10\a\x12\f\n" +
 	"\bTOMORROW\x10\b\x12\x0e\n" +
 	"\n" +
-	"IN_AN_HOUR\x10\t:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
+	"IN_AN_HOUR\x10\t\x12\x11\n" +
+	"\rPLEA_ANSWERED\x10\x10\x12\v\n" +
+	"\aPLEADED\x10\x11:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12L\n" +

@@ -41,6 +41,7 @@ type PostItem struct {
 	Tribe          string                 `protobuf:"bytes,15,opt,name=tribe,proto3" json:"tribe,omitempty"`                 // Name of the tribe, if it is in one.
 	// How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %.
 	Views         uint32 `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
+	OnWeb         bool   `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Anybody can read it without an account, at /t/<conversation_id>/<seq>.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,6 +186,13 @@ func (x *PostItem) GetViews() uint32 {
 		return x.Views
 	}
 	return 0
+}
+
+func (x *PostItem) GetOnWeb() bool {
+	if x != nil {
+		return x.OnWeb
+	}
+	return false
 }
 
 type ListPostsRequest struct {
@@ -566,7 +574,9 @@ type AudienceItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
 	// At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too.
-	AtMost        uint32 `protobuf:"varint,2,opt,name=at_most,json=atMost,proto3" json:"at_most,omitempty"`
+	AtMost uint32 `protobuf:"varint,2,opt,name=at_most,json=atMost,proto3" json:"at_most,omitempty"`
+	// The post would also be on the open web, for search engines and people without an account. Tell the author.
+	OnWeb         bool `protobuf:"varint,3,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -613,6 +623,13 @@ func (x *AudienceItem) GetAtMost() uint32 {
 		return x.AtMost
 	}
 	return 0
+}
+
+func (x *AudienceItem) GetOnWeb() bool {
+	if x != nil {
+		return x.OnWeb
+	}
+	return false
 }
 
 // ChangePostRequest changes only the fields that are set.
@@ -1501,6 +1518,7 @@ type PostSettings struct {
 	Chosen         []uint32               `protobuf:"varint,2,rep,packed,name=chosen,proto3" json:"chosen,omitempty"` // Member numbers.
 	CommentsClosed bool                   `protobuf:"varint,3,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
 	ByModerator    bool                   `protobuf:"varint,4,opt,name=by_moderator,json=byModerator,proto3" json:"by_moderator,omitempty"` // A moderator has closed them, so the author cannot open them.
+	OnWeb          bool                   `protobuf:"varint,8,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                   // It was made public while that meant the open web, too.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1559,6 +1577,13 @@ func (x *PostSettings) GetCommentsClosed() bool {
 func (x *PostSettings) GetByModerator() bool {
 	if x != nil {
 		return x.ByModerator
+	}
+	return false
+}
+
+func (x *PostSettings) GetOnWeb() bool {
+	if x != nil {
+		return x.OnWeb
 	}
 	return false
 }
@@ -1694,7 +1719,7 @@ var File_actors_feature_posts_posts_proto protoreflect.FileDescriptor
 
 const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe1\x03\n" +
+	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xf8\x03\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -1712,7 +1737,8 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x0fcomments_closed\x18\r \x01(\bR\x0ecommentsClosed\x12\x17\n" +
 	"\apage_of\x18\x0e \x01(\tR\x06pageOf\x12\x14\n" +
 	"\x05tribe\x18\x0f \x01(\tR\x05tribe\x12\x14\n" +
-	"\x05views\x18\x10 \x01(\rR\x05views\"\x83\x01\n" +
+	"\x05views\x18\x10 \x01(\rR\x05views\x12\x15\n" +
+	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\"\x83\x01\n" +
 	"\x10ListPostsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -1734,10 +1760,11 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x13PostAudienceRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"K\n" +
 	"\x14PostAudienceResponse\x123\n" +
-	"\taudiences\x18\x01 \x03(\v2\x15.kith.v1.AudienceItemR\taudiences\"R\n" +
+	"\taudiences\x18\x01 \x03(\v2\x15.kith.v1.AudienceItemR\taudiences\"i\n" +
 	"\fAudienceItem\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x17\n" +
-	"\aat_most\x18\x02 \x01(\rR\x06atMost\"\xdb\x01\n" +
+	"\aat_most\x18\x02 \x01(\rR\x06atMost\x12\x15\n" +
+	"\x06on_web\x18\x03 \x01(\bR\x05onWeb\"\xdb\x01\n" +
 	"\x11ChangePostRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1789,12 +1816,13 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
 	"\x11UntagPageResponse\",\n" +
 	"\vPostChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xe4\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xfb\x01\n" +
 	"\fPostSettings\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x16\n" +
 	"\x06chosen\x18\x02 \x03(\rR\x06chosen\x12'\n" +
 	"\x0fcomments_closed\x18\x03 \x01(\bR\x0ecommentsClosed\x12!\n" +
-	"\fby_moderator\x18\x04 \x01(\bR\vbyModerator:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
+	"\fby_moderator\x18\x04 \x01(\bR\vbyModerator\x12\x15\n" +
+	"\x06on_web\x18\b \x01(\bR\x05onWeb:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +

@@ -40,6 +40,7 @@ func (m *PostItem) CloneVT() *PostItem {
 	r.PageOf = m.PageOf
 	r.Tribe = m.Tribe
 	r.Views = m.Views
+	r.OnWeb = m.OnWeb
 	if rhs := m.Latest; rhs != nil {
 		tmpContainer := make([]*CommentItem, len(rhs))
 		for k, v := range rhs {
@@ -204,6 +205,7 @@ func (m *AudienceItem) CloneVT() *AudienceItem {
 	r := new(AudienceItem)
 	r.Kind = m.Kind
 	r.AtMost = m.AtMost
+	r.OnWeb = m.OnWeb
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -543,6 +545,7 @@ func (m *PostSettings) CloneVT() *PostSettings {
 	r.Kind = m.Kind
 	r.CommentsClosed = m.CommentsClosed
 	r.ByModerator = m.ByModerator
+	r.OnWeb = m.OnWeb
 	if rhs := m.Chosen; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -646,6 +649,18 @@ func (m *PostItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OnWeb {
+		i--
+		if m.OnWeb {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
 	}
 	if m.Views != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Views))
@@ -1131,6 +1146,16 @@ func (m *AudienceItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OnWeb {
+		i--
+		if m.OnWeb {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
 	}
 	if m.AtMost != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AtMost))
@@ -2000,6 +2025,16 @@ func (m *PostSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OnWeb {
+		i--
+		if m.OnWeb {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.ByModerator {
 		i--
 		if m.ByModerator {
@@ -2227,6 +2262,9 @@ func (m *PostItem) SizeVT() (n int) {
 	if m.Views != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Views))
 	}
+	if m.OnWeb {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2370,6 +2408,9 @@ func (m *AudienceItem) SizeVT() (n int) {
 	}
 	if m.AtMost != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.AtMost))
+	}
+	if m.OnWeb {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2682,6 +2723,9 @@ func (m *PostSettings) SizeVT() (n int) {
 		n += 2
 	}
 	if m.ByModerator {
+		n += 2
+	}
+	if m.OnWeb {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -3147,6 +3191,26 @@ func (m *PostItem) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OnWeb", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OnWeb = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4003,6 +4067,26 @@ func (m *AudienceItem) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OnWeb", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OnWeb = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5936,6 +6020,26 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.ByModerator = bool(v != 0)
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OnWeb", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OnWeb = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

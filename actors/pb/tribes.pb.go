@@ -454,6 +454,7 @@ type GetTribeResponse struct {
 	CreatedAt      int64                   `protobuf:"varint,12,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
 	EndsAt         int64                   `protobuf:"varint,13,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // It was dissolved, and ends for good at this time, in Unix milliseconds; 0: it was not.
 	Banned         bool                    `protobuf:"varint,14,opt,name=banned,proto3" json:"banned,omitempty"`                        // The caller cannot join.
+	OnWeb          bool                    `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`             // It has a page that anybody can read without an account, at /t/<conversation_id>.
 	// The rest is only for members.
 	Role          Role         `protobuf:"varint,15,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: the caller is not a member.
 	Rights        []Right_Kind `protobuf:"varint,16,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // What the caller may do now.
@@ -588,6 +589,13 @@ func (x *GetTribeResponse) GetEndsAt() int64 {
 func (x *GetTribeResponse) GetBanned() bool {
 	if x != nil {
 		return x.Banned
+	}
+	return false
+}
+
+func (x *GetTribeResponse) GetOnWeb() bool {
+	if x != nil {
+		return x.OnWeb
 	}
 	return false
 }
@@ -5267,7 +5275,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"N\n" +
 	"\x0fGetTribeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\x88\x05\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\x9f\x05\n" +
 	"\x10GetTribeResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
@@ -5286,7 +5294,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\f \x01(\x03R\tcreatedAt\x12\x17\n" +
 	"\aends_at\x18\r \x01(\x03R\x06endsAt\x12\x16\n" +
-	"\x06banned\x18\x0e \x01(\bR\x06banned\x12!\n" +
+	"\x06banned\x18\x0e \x01(\bR\x06banned\x12\x15\n" +
+	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\x12!\n" +
 	"\x04role\x18\x0f \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
 	"\x06rights\x18\x10 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x126\n" +
 	"\vpermissions\x18\x11 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12\x14\n" +

@@ -103,6 +103,7 @@ func (m *GetTribeResponse) CloneVT() *GetTribeResponse {
 	r.CreatedAt = m.CreatedAt
 	r.EndsAt = m.EndsAt
 	r.Banned = m.Banned
+	r.OnWeb = m.OnWeb
 	r.Role = m.Role
 	r.Permissions = m.Permissions.CloneVT()
 	r.Large = m.Large
@@ -2037,6 +2038,18 @@ func (m *GetTribeResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OnWeb {
+		i--
+		if m.OnWeb {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
 	}
 	if m.NameLost {
 		i--
@@ -6475,6 +6488,9 @@ func (m *GetTribeResponse) SizeVT() (n int) {
 	if m.NameLost {
 		n += 3
 	}
+	if m.OnWeb {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -9086,6 +9102,26 @@ func (m *GetTribeResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.NameLost = bool(v != 0)
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OnWeb", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OnWeb = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

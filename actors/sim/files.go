@@ -31,6 +31,7 @@ type upload struct {
 type depot struct {
 	uploads  []*upload
 	unopened []*entity.Event // new pictures that open once
+	albums   []album
 	objects  map[string]bool // false: it was discarded
 	// These people have lost a file to a message that was counted later than a server would ever be: in
 	// the simulation, hours can pass before a tell arrives.
@@ -67,6 +68,7 @@ func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outc
 		}
 		if call != nil {
 			p.called(call, reply)
+			p.collected(call, reply)
 		}
 	}
 }
@@ -118,6 +120,7 @@ func (d *driver) shareOn() {
 		}
 	}
 	p.unopened = nil
+	d.collect()
 	for _, u := range p.uploads {
 		if !u.planned {
 			u.planned = true
@@ -164,6 +167,7 @@ func (d *driver) send(u *upload) {
 			}
 		}
 	}
+	d.addToAlbums(u)
 	switch name := "Somebody"; {
 	case d.one(4):
 		d.planOwn(u.by, &pb.DeleteFileRequest{Ref: u.ref})
@@ -229,7 +233,7 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// carried reports whether a message, a scheduled one, a profile, a cover or a report has a ref.
+// carried reports whether a message, a scheduled one, a profile, a cover, a report or an album has a ref.
 func (d *driver) carried(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
@@ -237,7 +241,7 @@ func (d *driver) carried(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "Tribe" || table == "ReportCase" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -98,6 +98,12 @@ func (o *oracle) asked(c *entity.Call, reply proto.Message) {
 		address(reply.(*pb.CreatePollResponse).Seq, req.Readers)
 	case *pb.CreateGatheringRequest:
 		address(reply.(*pb.CreateGatheringResponse).Seq, req.Readers)
+	case *pb.CreateAlbumRequest:
+		address(reply.(*pb.CreateAlbumResponse).Seq, req.Readers)
+	case *pb.ChangeAlbumRequest:
+		if req.Title != nil {
+			o.talk(c.To).said[req.Seq].content = albumPost(*req.Title)
+		}
 	case *pb.ChangePostRequest:
 		address(req.Seq, req.Readers)
 	}

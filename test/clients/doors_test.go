@@ -196,6 +196,16 @@ var trials = []trial{
 	{"Posts.View", of(object{"seqs": []uint64{3}}), "ok ok ok ok ok"},
 	{"Discovery.Dismiss", of(nil), "denied denied denied denied denied"}, // Nobody has chosen recommendations.
 	{"Posts.Audience", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Albums.Create", of(object{"title": "Caves"}), "invalid invalid invalid not_found not_found"}, // Nor has it albums.
+	{"Albums.List", of(nil), "ok ok ok ok ok"},
+	{"Albums.Change", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Get", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Items", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Add", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Caption", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Remove", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Plead", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Albums.Keep", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.Open", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.List", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.MarkSeen", of(nil), "ok ok ok ok ok"},

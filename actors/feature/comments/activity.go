@@ -80,8 +80,9 @@ func tell(tx *entity.Tx, notice *pb.NotifyOfPostRequest) {
 
 // notify runs on the person whom a post or a comment concerns.
 func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
-	// What happens to a gathering is no word from the caller, who may only have given back a seat.
-	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || req.Date == 0 && user.HasBlocked(tx, tx.Caller()) {
+	// What happens to a gathering is no word from the caller, who may only have given back a seat. Nor is a plea, which names nobody.
+	personal := req.Date == 0 && req.Why != pb.PostNotice_PLEADED && req.Why != pb.PostNotice_PLEA_ANSWERED
+	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || personal && user.HasBlocked(tx, tx.Caller()) {
 		return &pb.NotifyOfPostResponse{}, nil
 	}
 	key := pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}

@@ -60,7 +60,7 @@ func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileRespons
 		return nil, err
 	case message.Revoked:
 		return nil, conversation.Revoked(req.Seq)
-	case !slices.Contains(conversation.Files(message.Content), req.Ref):
+	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
 		return nil, noFile()
 	case message.Content.GetImage().GetOnce():
 		if err := requireOpen(v, req.Seq, me); err != nil {

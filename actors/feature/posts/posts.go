@@ -130,7 +130,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		return item // It is their own, and they have left: they learn nothing of what has happened since.
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	item.Tribe, item.Views = info.Name, viewsOf(v, post.Seq)
+	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.PostOnWeb(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
 	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](v, &pb.GlanceAtThreadRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()

@@ -81,6 +81,11 @@ func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64) error {
 	if !conversation.Can(tx, me, pb.Right_SEND) {
 		return entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
 	}
+	for _, entry := range conversation.AlbumEntries.Scan(tx, pb.AlbumEntryBySeq(seq)) {
+		if entry.By != me.Number {
+			return entity.Errorf(entity.Denied, "an album with items of others cannot be shown to more people, because they were not added for them")
+		}
+	}
 	thread, err := entity.Ask[*pb.GlanceAtThreadResponse](tx, &pb.GlanceAtThreadRequest{ConversationId: tx.Self().ID, Seq: seq})
 	if thread.GetTotal() > 0 {
 		return entity.Errorf(entity.Denied, "a post with comments cannot be shown to more people, because the comments were not written for them")
@@ -102,7 +107,8 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	}
 	info, resp := conversation.Of(v), &pb.PostAudienceResponse{}
 	offer := func(kind pb.Readers_Kind, people uint32) {
-		resp.Audiences = append(resp.Audiences, &pb.AudienceItem{Kind: kind, AtMost: min(people, info.Members-1)})
+		onWeb := kind == pb.Readers_PUBLIC && conversation.OnWeb(v)
+		resp.Audiences = append(resp.Audiences, &pb.AudienceItem{Kind: kind, AtMost: min(people, info.Members-1), OnWeb: onWeb})
 	}
 	if own.Public && conversation.OpenToStrangers(info) {
 		offer(pb.Readers_PUBLIC, info.Members)
@@ -140,6 +146,9 @@ func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse,
 func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
 	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
 		return &pb.PostShownResponse{}, nil
+	}
+	if req.Reader == "" { // Nobody who is signed in, so they have blocked nobody.
+		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
 	switch {

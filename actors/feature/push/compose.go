@@ -138,6 +138,10 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
 	case row.Date != 0:
 	case mentions && row.Why == pb.PostNotice_MENTIONED:
 		return "You were mentioned"
+	case mentions && row.Why == pb.PostNotice_PLEADED:
+		return "Somebody asks for a picture to be removed"
+	case mentions && row.Why == pb.PostNotice_PLEA_ANSWERED:
+		return "Your request about a picture has ended"
 	case others && row.Why == pb.PostNotice_REPLIED:
 		return "New reply to your comment"
 	case others:

@@ -135,7 +135,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 	resp := &pb.GetTribeResponse{
 		ConversationId: req.ConversationId, Name: info.Name, Description: t.Description, Rules: t.Rules, Tags: t.Tags,
 		Cover: t.Cover, Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
-		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt,
+		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt, OnWeb: conversation.OnWeb(v),
 	}
 	if me == nil {
 		resp.Banned = conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number})
@@ -151,6 +151,8 @@ func shownToStranger(v *entity.View, link string) bool {
 	switch info := conversation.Of(v); {
 	case !isTribe(v) || info.DissolvedAt != 0 || info.Members == 0:
 		return false
+	case v.Caller().IsNobody():
+		return conversation.OnWeb(v)
 	case info.Visibility != pb.Conversation_HIDDEN:
 		return true
 	}

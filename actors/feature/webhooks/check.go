@@ -1,6 +1,8 @@
 package webhooks
 
 import (
+	"strings"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -74,6 +76,26 @@ func checkAside(tx *entity.Tx, text string) error {
 		return err
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+}
+
+// checkAdded checks what is added to an album, as if it were sent as one message.
+func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
+	if !Checked.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAdded {
+		return nil
+	}
+	if _, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS); err != nil {
+		return nil //nolint:nilerr // The command says why.
+	}
+	all, captions := &pb.Album{Items: req.Items}, []string{}
+	for _, item := range req.Items {
+		captions = append(captions, conversation.Words(conversation.ContentOf(item)))
+	}
+	all.Caption = strings.TrimSpace(strings.Join(captions, "\n"))
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: &pb.Content{Type: &pb.Content_Album{Album: all}}})
+}
+
+func checkCaption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) error {
+	return checkAhead(tx, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: req.Caption}}})
 }
 
 func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {

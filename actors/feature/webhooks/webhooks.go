@@ -29,6 +29,8 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Before(checkExplanation),
 	entity.Before(checkAddress),
 	entity.Before(checkNewAddress),
+	entity.Before(checkAdded),
+	entity.Before(checkCaption),
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{

@@ -87,6 +87,34 @@ export interface Methods {
   'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
   /** Dismiss deletes the reports about a person, because their age is right. */
   'Ages.Dismiss': [DismissAgeReportsRequest, DismissAgeReportsResponse];
+  /** Create publishes an empty album. The caller needs the rights SEND and ADD_TO_ALBUMS. */
+  'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
+  /** Change changes the title of an album, its cover, or who may add to it. Only its maker may. */
+  'Albums.Change': [ChangeAlbumRequest, ChangeAlbumResponse];
+  /** List returns the albums that the caller may read, the latest first. */
+  'Albums.List': [ListAlbumsRequest, ListAlbumsResponse];
+  /** Get returns an album. If the caller may not read it, the error is the same as if there were none. */
+  'Albums.Get': [GetAlbumRequest, GetAlbumResponse];
+  /** Items returns the items of an album that the caller may see, in the order in which they were added. */
+  'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
+  /**
+   * Add adds pictures and films that the caller has uploaded. They need the right ADD_TO_ALBUMS, and the album must be
+   * theirs or shared. An album with items of others cannot get more readers.
+   */
+  'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
+  /** Caption changes the caption of an item that the caller has added. */
+  'Albums.Caption': [CaptionAlbumItemRequest, CaptionAlbumItemResponse];
+  /** Remove deletes an item. Whoever has added it may, also after they have left, and so may the album's maker and moderators. */
+  'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
+  /**
+   * Plead says "I am in this picture, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
+   * moderators get a notice that names nobody, and answer with Remove or Keep; then the caller gets a notice. Meanwhile the
+   * item is hidden, and without an answer it is removed. But pleas hide at most a quarter of an album, and those of one person
+   * five items: further ones only wait for an answer.
+   */
+  'Albums.Plead': [PleadRequest, PleadResponse];
+  /** Keep declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
+  'Albums.Keep': [KeepAlbumItemRequest, KeepAlbumItemResponse];
   /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
   /** Get returns the state of a user's account. */
@@ -971,6 +999,9 @@ export type Query =
   | 'Ages.Get'
   | 'Ages.Doubted'
   | 'Ages.Reports'
+  | 'Albums.List'
+  | 'Albums.Get'
+  | 'Albums.Items'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -1085,6 +1116,7 @@ export interface Events {
   AccountErased: AccountErased;
   AccountIdle: AccountIdle;
   AgeChanged: AgeChanged;
+  AlbumChanged: AlbumChanged;
   FavouritesChanged: FavouritesChanged;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
@@ -1855,7 +1887,9 @@ export type AdminActWhat =
   /** name: what was decided. */
   | 'REPORT_DECIDED'
   /** Of the person. seq: its post. Its text is not kept. */
-  | 'COMMENT_DELETED';
+  | 'COMMENT_DELETED'
+  /** seq: of the album. */
+  | 'ALBUM_ITEM_REMOVED';
 
 /** An AdminAct is an entry of the admin log. */
 export interface AdminAct {
@@ -2188,6 +2222,200 @@ export interface DoubtedPerson {
   frozen?: boolean;
 }
 
+/** An AlbumView is an album as one reader sees it. */
+export interface AlbumView {
+  /** Of its post. */
+  seq?: number;
+  title?: string;
+  /** User id of its maker; empty: they were erased. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Other members may add to it. */
+  shared?: boolean;
+  /** Seq of the post that it belongs to, if the caller may read that. */
+  about?: number;
+  /** Their number: without those that a plea hides, but with others that the caller may not see. */
+  items?: number;
+  /** Up to six items: the cover, then the latest ones. */
+  preview?: AlbumItemView[];
+  may_add?: boolean;
+  /** The number of items about which the caller can answer a plea. */
+  pleaded?: number;
+  /** Of the caller. */
+  pleas?: OwnPlea[];
+  /** It is on the open web whenever its tribe is. Tell those who add to it. */
+  on_web?: boolean;
+}
+
+/** An AlbumItemView is a picture or a film in an album. */
+export interface AlbumItemView {
+  id?: number;
+  item?: AlbumItem;
+  caption?: string;
+  /** User id of whoever has added it. */
+  by?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  may_remove?: boolean;
+  /** Only for those who can answer a plea: when it lapses, in Unix milliseconds; 0: there is none. */
+  pleaded_until?: number;
+  /** From all others, and it is removed at that time. */
+  hidden?: boolean;
+}
+
+/** An OwnPlea says what has become of a plea of the caller. */
+export interface OwnPlea {
+  item_id?: number;
+  state?: RemovalPleaState;
+  /** Unix milliseconds. */
+  at?: number;
+  /** While it waits. */
+  hidden?: boolean;
+}
+
+export interface CreateAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 100 characters. */
+  title?: string;
+  /** As in SendRequest. */
+  readers?: Readers;
+  /** All members who read it may add to it. Only in a tribe. */
+  shared?: boolean;
+  /** Seq of the post that it belongs to, such as a gathering; 0: none. */
+  about?: number;
+}
+
+export interface CreateAlbumResponse {
+  /** Of its post. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/** ChangeAlbumRequest changes only the fields that are set. */
+export interface ChangeAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  title?: string;
+  shared?: boolean;
+  /** Id of an item; 0: the latest one. */
+  cover_id?: number;
+}
+
+export type ChangeAlbumResponse = Record<string, never>;
+
+export interface ListAlbumsRequest {
+  conversation_id: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 12 is the default and the maximum. */
+  limit?: number;
+  /** Only the albums that belong to the post with this seq. */
+  about?: number;
+}
+
+/** ListAlbumsResponse may contain fewer albums than the limit, or none. Only an empty cursor means that there are no more. */
+export interface ListAlbumsResponse {
+  albums?: AlbumView[];
+  cursor?: string;
+}
+
+export interface GetAlbumRequest {
+  conversation_id: number;
+  seq?: number;
+}
+
+export interface GetAlbumResponse {
+  album?: AlbumView;
+}
+
+export interface AlbumItemsRequest {
+  conversation_id: number;
+  seq?: number;
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** 60 is the default and the maximum. */
+  limit?: number;
+  /** Only those about which the caller can answer a plea. */
+  pleaded?: boolean;
+}
+
+/** AlbumItemsResponse may contain fewer items than the limit, or none. Only an empty cursor means that there are no more. */
+export interface AlbumItemsResponse {
+  items?: AlbumItemView[];
+  cursor?: string;
+}
+
+export interface AddToAlbumRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** From 1 to 10. Each may have a caption of up to 300 characters. */
+  items?: AlbumItem[];
+}
+
+export interface AddToAlbumResponse {
+  item_ids?: number[];
+}
+
+export interface CaptionAlbumItemRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+  caption?: string;
+}
+
+export type CaptionAlbumItemResponse = Record<string, never>;
+
+export interface RemoveAlbumItemRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+}
+
+export type RemoveAlbumItemResponse = Record<string, never>;
+
+export interface PleadRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+}
+
+export interface PleadResponse {
+  plea?: OwnPlea;
+}
+
+export interface KeepAlbumItemRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  item_id?: number;
+}
+
+export type KeepAlbumItemResponse = Record<string, never>;
+
+/** AlbumChanged is sent when an album or its items have changed. Get it again. */
+export interface AlbumChanged {
+  /** Seq of its post. */
+  seq?: number;
+}
+
+export type RemovalPleaState =
+  | 'WAITING'
+  /** By a person. */
+  | 'REMOVED'
+  | 'KEPT'
+  /** Nobody has answered, so the item was removed. */
+  | 'LAPSED'
+  /** Nobody has answered, and the item stays, because it was not hidden. */
+  | 'UNANSWERED';
+
 export interface CreateUserRequest {
   user_id: string;
 }
@@ -2512,7 +2740,11 @@ export type PostNoticeWhy =
   /** The post may be gone, too. */
   | 'CALLED_OFF'
   | 'TOMORROW'
-  | 'IN_AN_HOUR';
+  | 'IN_AN_HOUR'
+  /** The post is an album, and a plea of the user has ended: see Albums.Plead. */
+  | 'PLEA_ANSWERED'
+  /** The post is an album, and the user can answer a plea. */
+  | 'PLEADED';
 
 /** A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments. */
 export interface PostNotice {
@@ -3811,6 +4043,8 @@ export interface PostItem {
   tribe?: string;
   /** How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %. */
   views?: number;
+  /** Anybody can read it without an account, at /t/<conversation_id>/<seq>. */
+  on_web?: boolean;
 }
 
 export interface ListPostsRequest {
@@ -3862,6 +4096,8 @@ export interface AudienceItem {
   kind?: ReadersKind;
   /** At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too. */
   at_most?: number;
+  /** The post would also be on the open web, for search engines and people without an account. Tell the author. */
+  on_web?: boolean;
 }
 
 /** ChangePostRequest changes only the fields that are set. */
@@ -7124,6 +7360,8 @@ export interface GetTribeResponse {
   ends_at?: number;
   /** The caller cannot join. */
   banned?: boolean;
+  /** It has a page that anybody can read without an account, at /t/<conversation_id>. */
+  on_web?: boolean;
   /**
    * The rest is only for members.
    * Absent: the caller is not a member.

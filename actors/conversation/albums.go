@@ -1,0 +1,77 @@
+package conversation
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// MaxAdded bounds the items that one call adds to an album: as many as a message has.
+const MaxAdded = maxAlbum
+
+// AlbumEntries has the items of albums. Only the feature albums writes them.
+var AlbumEntries = entity.TableBy[pb.AlbumEntryKey]()
+
+// A Beholder decides which items of one album a person sees, who reads its post.
+type Beholder struct {
+	reader *Reader
+	kind   pb.Readers_Kind // as which the people who have added items judge them; 0: they see only their own
+
+	Moderates bool // They can remove all items, and no block hides one from them.
+}
+
+// Beholds returns the Beholder of an album that the person reads.
+func (r *Reader) Beholds(seq uint64) Beholder {
+	b := Beholder{reader: r}
+	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: seq})
+	switch member := present(r.member); {
+	case member && row.GetKind() == pb.Readers_CHOSEN:
+		b.kind = pb.Readers_CHOSEN
+	case member:
+		b.kind, b.Moderates = pb.Readers_MEMBERS, row.GetKind() <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
+	case row.GetKind() == pb.Readers_PUBLIC && r.Visits(): // Otherwise they have made the album, and have left.
+		b.kind = pb.Readers_PUBLIC
+	}
+	return b
+}
+
+// Added reports whether the person has added an item.
+func (b Beholder) Added(entry *pb.AlbumEntry) bool { return entry.By == b.reader.member.GetNumber() }
+
+// SeesOthers reports whether the person can see any items but their own.
+func (b Beholder) SeesOthers() bool { return b.kind != 0 }
+
+// Sees reports whether the person sees an item.
+func (b Beholder) Sees(entry *pb.AlbumEntry) bool {
+	switch by := Name(b.reader.v, entry.By); {
+	case by == "": // They are being erased.
+		return false
+	case b.Added(entry) || b.Moderates:
+		return true
+	default:
+		return b.kind != 0 && !entry.Hidden && b.reader.shownBy(by, b.kind)
+	}
+}
+
+// InAlbum reports whether the message at seq is an album in which the caller sees a file.
+func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
+	if _, _, err := Post(v, seq); err != nil {
+		return false
+	}
+	beholder := ReaderOf(v, v.Caller()).Beholds(seq)
+	for _, entry := range AlbumEntries.Scan(v, pb.AlbumEntryBySeq(seq)) {
+		if slices.Contains(Files(ContentOf(entry.Item)), ref) && beholder.Sees(entry) {
+			return true
+		}
+	}
+	return false
+}
+
+// ContentOf returns a picture or a film as the content of a message.
+func ContentOf(item *pb.Album_Item) *pb.Content {
+	if video := item.GetVideo(); video != nil {
+		return &pb.Content{Type: &pb.Content_Video{Video: video}}
+	}
+	return &pb.Content{Type: &pb.Content_Image{Image: item.GetImage()}}
+}

@@ -1,0 +1,26 @@
+package conversation
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// People who are not signed in read through the same Reader as everybody else. It shows them less: only what is on the web.
+
+var publicPages = entity.NewSwitch("public_pages", true, entity.Setting[bool]{
+	In: map[string]bool{"easemob": false},
+	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
+		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
+
+// OnWeb reports whether this is a tribe that has a page on the open web.
+func OnWeb(v entity.Viewer) bool {
+	info := Of(v)
+	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && publicPages.Of(v)
+}
+
+// PostOnWeb reports whether a post was meant for the open web, and its tribe is there. A forwarded one never is: its real author was not asked.
+func PostOnWeb(v entity.Viewer, post *entity.Event) bool {
+	row, _ := PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
+	sent, _ := post.Body.(*pb.MessageSent)
+	return row.GetOnWeb() && sent.GetForwarded() == nil && OnWeb(v)
+}

@@ -1,0 +1,233 @@
+// Package albums collects pictures and films in tribes and on pages. An album is a post, and its items are rows.
+// conversation.Beholder decides who sees an item, also for the feature files.
+//
+// albums.go makes, changes and deletes albums, items.go fills them, show.go shows them, and pleas.go lets
+// people have a picture of them removed.
+package albums
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the albums feature.
+var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
+	conversation.Content(mark, conversation.ContentRules{}), // Only this feature sends albums.
+	entity.Command(create),
+	entity.Command(change),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.Command(clearPage),
+	entity.Verify(pb.Kind_CONVERSATION, check),
+
+	entity.Command(add),
+	entity.Command(caption),
+	entity.Command(remove),
+	entity.Before(banning),
+	entity.Command(sweepPage),
+
+	entity.Query(list),
+	entity.Query(get),
+	entity.Query(items),
+
+	entity.Command(plead),
+	entity.Command(pleaded),
+	entity.Command(keep),
+	entity.Command(lapse),
+}, Trial: entity.Trial{
+	Values: map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
+	Mark:   mark,
+}}
+
+const (
+	// mark is the type of the text entity that tells clients that a text is the title of an album.
+	mark = "album"
+	// maxTitleChars is as long as the name of a tribe.
+	maxTitleChars = 100
+	// clearedAtOnce is the number of items that one Step deletes. Each has up to two files and a timer.
+	clearedAtOnce = 100
+)
+
+var albums = entity.TableBy[pb.AlbumSettingsKey]()
+
+func create(tx *entity.Tx, req *pb.CreateAlbumRequest) (*pb.CreateAlbumResponse, error) {
+	me, err := conversation.RequireSender(tx)
+	if err != nil {
+		return nil, err
+	}
+	if !conversation.HasPosts(tx) {
+		return nil, entity.Errorf(entity.Invalid, "only tribes and pages have albums")
+	}
+	if err := conversation.RequireRight(tx, me, pb.Right_ADD_TO_ALBUMS); err != nil {
+		return nil, err
+	}
+	if err := mayShare(tx, req.Shared); err != nil {
+		return nil, err
+	}
+	if req.About != 0 {
+		if _, _, err := conversation.Post(tx, req.About); err != nil {
+			return nil, err
+		}
+	}
+	content, err := titled(tx, req.Title)
+	if err != nil {
+		return nil, err
+	}
+	seq, err := conversation.Publish(tx, &pb.MessageSent{Content: content}, req.Readers)
+	if err != nil {
+		return nil, err
+	}
+	albums.Put(tx, pb.AlbumSettingsKey{Seq: seq}, &pb.AlbumSettings{Shared: req.Shared, About: req.About})
+	return &pb.CreateAlbumResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
+}
+
+func mayShare(v entity.Viewer, shared bool) error {
+	if shared && conversation.Of(v).Type != pb.Conversation_TRIBE {
+		return entity.Errorf(entity.Invalid, "an album on a page cannot be shared, because its followers do not see each other")
+	}
+	return nil
+}
+
+// titled returns the post of an album.
+func titled(v entity.Viewer, title string) (*pb.Content, error) {
+	title = strings.TrimSpace(title)
+	if n := utf8.RuneCountInString(title); n == 0 || n > maxTitleChars || strings.ContainsFunc(title, user.Steers) {
+		return nil, entity.Errorf(entity.Invalid, "the title of an album is one line of 1 to %d characters", maxTitleChars)
+	}
+	all := &pb.TextEntity{Type: mark, Length: uint32(conversation.UTF16Units(title))}
+	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: title, Entities: []*pb.TextEntity{all}}}}
+	return content, conversation.ValidateContent(v, content, mark)
+}
+
+// An album is one that the caller reads.
+type album struct {
+	*pb.AlbumSettings
+	conversation.Beholder
+	post   *entity.Event
+	reader *conversation.Reader
+}
+
+// find returns an album that the caller reads.
+func find(v entity.Viewer, seq uint64) (album, error) {
+	if a, ok := read(v, conversation.ReaderOf(v, v.Caller()), seq); ok {
+		return a, nil
+	}
+	return album{}, noAlbum()
+}
+
+func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool) {
+	row, ok := albums.Get(v, pb.AlbumSettingsKey{Seq: seq})
+	if !ok {
+		return album{}, false
+	}
+	post := v.Event(seq)
+	if post == nil || !reader.Reads(post) {
+		return album{}, false
+	}
+	return album{row, reader.Beholds(seq), post, reader}, true
+}
+
+func noAlbum() error {
+	return entity.Errorf(entity.NotFound, "there is no such album, or it is not for you")
+}
+
+// made reports whether the caller has made the album, and is still a member.
+func (a album) made() bool { return a.post.By != "" && a.post.By == a.reader.Member().GetUserId() }
+
+func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse, error) {
+	a, err := find(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	if !a.made() {
+		return nil, entity.Errorf(entity.Denied, "only the member who has made an album can change it")
+	}
+	if _, err := conversation.RequireSender(tx); err != nil {
+		return nil, err
+	}
+	row := a.CloneVT()
+	if req.Shared != nil {
+		row.Shared = *req.Shared
+	}
+	if err := mayShare(tx, row.Shared); err != nil {
+		return nil, err
+	}
+	if req.CoverId != nil {
+		if row.CoverId = *req.CoverId; row.CoverId != 0 {
+			if _, err := a.item(tx, row.CoverId); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if req.Title != nil {
+		content, err := titled(tx, *req.Title)
+		if err != nil {
+			return nil, err
+		}
+		conversation.Reword(tx, a.post, content)
+	}
+	if row.Shared != a.Shared || row.CoverId != a.CoverId {
+		albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
+		tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+	}
+	return &pb.ChangeAlbumResponse{}, nil
+}
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	if albums.Has(tx, pb.AlbumSettingsKey{Seq: gone.Seq}) {
+		drop(tx, gone.Seq, gone.Seq)
+	}
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	for range albums.ScanRange(tx, pb.AlbumSettingsKey{Seq: gone.From}, pb.AlbumSettingsKey{Seq: gone.Through + 1}) {
+		drop(tx, gone.From, gone.Through)
+		break
+	}
+	return nil
+}
+
+// drop deletes the albums in a range. Their items follow in other Steps, and nobody sees them meanwhile.
+func drop(tx *entity.Tx, from, through uint64) {
+	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
+	pleas.DeleteRange(tx, pb.RemovalPleaKey{Seq: from}, pb.RemovalPleaKey{Seq: through + 1})
+	tx.Continue(&pb.ClearAlbumsRequest{From: from, Through: through})
+}
+
+func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsResponse, error) {
+	var refs []string
+	left := clearedAtOnce
+	for key, entry := range conversation.AlbumEntries.ScanRange(tx, pb.AlbumEntryKey{Seq: req.From}, pb.AlbumEntryKey{Seq: req.Through + 1}) {
+		if albums.Has(tx, pb.AlbumSettingsKey{Seq: key.Seq}) {
+			break // Not possible, unless the request is a mistake.
+		}
+		if left--; left < 0 {
+			tx.Continue(req)
+			break
+		}
+		refs = append(refs, deleteEntry(tx, key, entry)...)
+	}
+	conversation.Reserve(tx, refs, true)
+	return &pb.ClearAlbumsResponse{}, nil
+}
+
+// check compares albums with their posts and their items.
+func check(v *entity.View, report func(sentence string)) {
+	for key, row := range albums.Scan(v, nil) {
+		if !conversation.Stands(v, key.Seq) {
+			report(fmt.Sprintf("album %d has no post", key.Seq))
+		}
+		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
+			if item.Id > row.LastId || entry.Hidden && entry.PleadedAt == 0 {
+				report(fmt.Sprintf("item %d of album %d has an id that was not given, or is hidden without a plea", item.Id, key.Seq))
+			}
+		}
+	}
+}

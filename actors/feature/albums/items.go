@@ -1,0 +1,247 @@
+package albums
+
+import (
+	"cmp"
+	"strings"
+	"unicode/utf8"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxItems bounds an album, so that one Step or query can read all its rows.
+	maxItems = 500
+	// maxCaptionChars bounds a caption: a few sentences.
+	maxCaptionChars = 300
+)
+
+func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, error) {
+	a, err := find(tx, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.mayAdd(tx); err != nil {
+		return nil, err
+	}
+	switch n := len(req.Items); {
+	case n == 0 || n > conversation.MaxAdded:
+		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAdded)
+	case len(a.rows(tx))+n > maxItems:
+		return nil, entity.Errorf(entity.TooLarge, "an album has at most %d pictures and films; begin another one", maxItems)
+	}
+	added, err := accept(tx, req.Items)
+	if err != nil {
+		return nil, err
+	}
+	row, resp := a.CloneVT(), &pb.AddToAlbumResponse{}
+	var refs []string
+	for _, entry := range added {
+		row.LastId++
+		entry.By, entry.At = a.reader.Member().Number, tx.Now().UnixMilli()
+		conversation.AlbumEntries.Put(tx, pb.AlbumEntryKey{Seq: req.Seq, Id: row.LastId}, entry)
+		refs, resp.ItemIds = append(refs, files(entry)...), append(resp.ItemIds, row.LastId)
+	}
+	albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
+	conversation.Reserve(tx, refs, false)
+	tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+	return resp, nil
+}
+
+// mayAdd returns an error unless the caller may add items. Whoever was silenced may not.
+func (a album) mayAdd(v entity.Viewer) error {
+	me := a.reader.Member()
+	switch {
+	case me == nil:
+		return entity.Errorf(entity.Denied, "only members can add to an album")
+	case !a.Shared && !a.made():
+		return entity.Errorf(entity.Denied, "only whoever has made this album can add to it")
+	}
+	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireUndenied(v, me, pb.Right_SEND))
+}
+
+// accept returns the rows for items, with what the server knows about their files. It asks the uploader once.
+func accept(tx *entity.Tx, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
+	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
+	for i, item := range given {
+		content := conversation.ContentOf(item)
+		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.Words(content)}, withoutWords(item)
+		if !conversation.IsFile(cmp.Or(item.GetImage().GetMedia(), item.GetVideo().GetMedia()).GetRef()) ||
+			item.GetVideo().GetPoster() != nil && !conversation.IsFile(item.GetVideo().Poster.GetMedia().GetRef()) {
+			return nil, entity.Errorf(entity.Invalid, "an item is a picture or a film that you have uploaded to this server")
+		}
+		if item.GetImage().GetOnce() {
+			return nil, entity.Errorf(entity.Invalid, "a picture of an album cannot open once")
+		}
+		if err := cmp.Or(validateCaption(added[i].Caption), conversation.RequireContent(tx, content)); err != nil {
+			return nil, err
+		}
+	}
+	// As one message, which has two items at least.
+	all, err := conversation.Accept(tx, &pb.Content{Type: &pb.Content_Album{Album: &pb.Album{Items: append(bare, bare[0])[:max(2, len(bare))]}}}, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i, entry := range added {
+		entry.Item = all.GetAlbum().Items[i]
+	}
+	return added, nil
+}
+
+// withoutWords returns only what the server cannot find out about an item, so that a row has a small bound.
+func withoutWords(item *pb.Album_Item) *pb.Album_Item {
+	picture := func(of *pb.Image) *pb.Image { return &pb.Image{Media: &pb.Media{Ref: of.GetMedia().GetRef()}} }
+	given := item.GetVideo()
+	if given == nil {
+		return &pb.Album_Item{Type: &pb.Album_Item_Image{Image: picture(item.GetImage())}}
+	}
+	film := &pb.Video{Media: &pb.Media{Ref: given.Media.GetRef()}, Width: given.Width, Height: given.Height, DurationMs: given.DurationMs}
+	if given.Poster != nil {
+		film.Poster = picture(given.Poster)
+	}
+	return &pb.Album_Item{Type: &pb.Album_Item_Video{Video: film}}
+}
+
+func validateCaption(text string) error {
+	if utf8.RuneCountInString(text) > maxCaptionChars || strings.ContainsFunc(text, user.Steers) {
+		return entity.Errorf(entity.Invalid, "the caption of an item is one line of at most %d characters", maxCaptionChars)
+	}
+	return nil
+}
+
+func files(entry *pb.AlbumEntry) []string {
+	return conversation.Files(conversation.ContentOf(entry.Item))
+}
+
+// An item is a row of an album with its id.
+type item struct {
+	id uint64
+	*pb.AlbumEntry
+}
+
+// rows returns all items, also those that the caller does not see.
+func (a album) rows(v entity.Viewer) (all []item) {
+	for key, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(a.post.Seq)) {
+		all = append(all, item{key.Id, entry})
+	}
+	return all
+}
+
+// item returns an item that the caller sees.
+func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
+	if entry, ok := conversation.AlbumEntries.Get(v, pb.AlbumEntryKey{Seq: a.post.Seq, Id: id}); ok && a.Sees(entry) {
+		return entry, nil
+	}
+	return nil, entity.Errorf(entity.NotFound, "there is no such item in this album")
+}
+
+// findItem returns an item that the caller sees, with its album.
+func findItem(v entity.Viewer, key pb.AlbumEntryKey) (album, *pb.AlbumEntry, error) {
+	a, err := find(v, key.Seq)
+	if err != nil {
+		return a, nil, err
+	}
+	entry, err := a.item(v, key.Id)
+	return a, entry, err
+}
+
+// own returns an item that the caller has added. It stays theirs when they have left, or cannot read its album any more.
+func own(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, bool) {
+	me, _ := conversation.Member(v, v.Caller().User)
+	entry, ok := conversation.AlbumEntries.Get(v, key)
+	return entry, ok && entry.By == me.GetNumber() && albums.Has(v, pb.AlbumSettingsKey{Seq: key.Seq})
+}
+
+func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumItemResponse, error) {
+	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	a, entry, err := findItem(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	if !a.Added(entry) {
+		return nil, entity.Errorf(entity.Denied, "only whoever has added an item can change its caption")
+	}
+	me, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS)
+	if err != nil {
+		return nil, err
+	}
+	words := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: req.Caption}}}
+	if err := cmp.Or(conversation.RequireUndenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
+		return nil, err
+	}
+	if entry.Caption != req.Caption {
+		entry = entry.CloneVT()
+		entry.Caption = req.Caption
+		conversation.AlbumEntries.Put(tx, key, entry)
+		tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+	}
+	return &pb.CaptionAlbumItemResponse{}, nil
+}
+
+func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemResponse, error) {
+	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	entry, theirs := own(tx, key)
+	if !theirs {
+		a, seen, err := findItem(tx, key)
+		if err != nil {
+			return nil, err
+		}
+		if entry = seen; !a.mayRemove(entry) {
+			return nil, entity.Errorf(entity.Denied, "only whoever has added an item, the maker of the album and moderators can remove it; you can ask them to")
+		}
+		if !a.made() {
+			conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
+		}
+	}
+	conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
+	answer(tx, key, pb.RemovalPlea_REMOVED)
+	return &pb.RemoveAlbumItemResponse{}, nil
+}
+
+func (a album) mayRemove(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.made() || a.Moderates }
+
+// banning lets the items of somebody go with their messages. If the ban is refused, so is this.
+func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
+	if !req.DeleteMessages || !conversation.HasPosts(tx) {
+		return nil
+	}
+	if them, _ := conversation.Member(tx, req.UserId); them != nil {
+		for range albums.Scan(tx, nil) {
+			tx.Continue(&pb.SweepAlbumsRequest{Member: them.Number})
+			break
+		}
+	}
+	return nil
+}
+
+// sweepPage removes items from one album at most, so that it tells no more people than one album has pleas.
+func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
+	var refs []string
+	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
+	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
+		if looked++; looked > maxItems || removed == clearedAtOnce || removed > 0 && key.Seq != last.Seq {
+			tx.Continue(&pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id})
+			break
+		}
+		if last = key; entry.By == req.Member {
+			refs, removed = append(refs, deleteEntry(tx, key, entry)...), removed+1
+			endPleas(tx, key, pb.RemovalPlea_REMOVED)
+		}
+	}
+	if removed > 0 {
+		conversation.Reserve(tx, refs, true)
+		tx.EmitUnsigned(&pb.AlbumChanged{Seq: last.Seq})
+	}
+	return &pb.SweepAlbumsResponse{}, nil
+}
+
+// deleteEntry deletes an item, and returns the files that it has used.
+func deleteEntry(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) []string {
+	conversation.AlbumEntries.Delete(tx, key)
+	if entry.PleadedAt != 0 {
+		tx.CancelTold(key.AppendTo(nil), &pb.PleasLapseRequest{})
+	}
+	return files(entry)
+}

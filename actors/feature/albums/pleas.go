@@ -1,0 +1,197 @@
+package albums
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Nobody can check who is in a picture, and anybody can make accounts. So a plea is believed at once, but only a few
+// of them: the others wait for a person to decide.
+
+var pleaWait = entity.NewSpan("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * 24 * time.Hour,
+	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
+
+const (
+	// hiddenByOne bounds the items of an album that the pleas of one person hide, apart from those that somebody has then removed.
+	hiddenByOne = 5
+	// hiddenPart says that all pleas together hide or remove a quarter of an album, and at least one item.
+	hiddenPart = 4
+	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans.
+	maxPleasOfOne = 30
+	maxPleas      = 300
+	// maxModerators bounds the moderators who get a notice of a plea.
+	maxModerators = 20
+)
+
+var pleas = entity.TableBy[pb.RemovalPleaKey]()
+
+func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
+	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	a, entry, err := findItem(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	mine := pb.RemovalPleaKey{Seq: key.Seq, Id: key.Id, User: tx.Caller().Number}
+	switch {
+	case a.mayRemove(entry):
+		return nil, entity.Errorf(entity.Invalid, "you can remove this item yourself")
+	case pleas.Has(tx, mine):
+		return nil, entity.Errorf(entity.Conflict, "you have asked for this already; if the picture is still there, report the album")
+	}
+	hides, err := a.believes(tx)
+	if err != nil {
+		return nil, err
+	}
+	plea := &pb.RemovalPlea{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
+	pleas.Put(tx, mine, plea)
+	tx.Tell(tx.Caller().Ref(), &pb.PleadedRequest{ConversationId: tx.Self().ID})
+	if hides || entry.PleadedAt == 0 { // Whoever answers has the whole time to do so.
+		entry = entry.CloneVT()
+		entry.PleadedAt, entry.Hidden = plea.At, hides
+		conversation.AlbumEntries.Put(tx, key, entry)
+		tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(pleaWait.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
+		for _, id := range a.answerers(tx, entry) {
+			notify(tx, id, key.Seq, pb.PostNotice_PLEADED)
+		}
+		tx.EmitUnsigned(&pb.AlbumChanged{Seq: key.Seq})
+	}
+	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: plea.At, Hidden: hides}}, nil
+}
+
+// believes reports whether one more plea of the caller hides its item.
+func (a album) believes(tx *entity.Tx) (bool, error) {
+	all, theirs, hid := 0, 0, 0
+	for key, plea := range pleas.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
+		if all++; key.User == tx.Caller().Number {
+			if theirs++; plea.Hid && plea.State != pb.RemovalPlea_REMOVED {
+				hid++
+			}
+		}
+	}
+	if theirs >= maxPleasOfOne || all >= maxPleas {
+		return false, entity.Errorf(entity.TooLarge, "there are too many requests about this album; report it to the moderators instead")
+	}
+	rows, gone := a.rows(tx), int(a.Lapsed)
+	for _, one := range rows {
+		if one.Hidden {
+			gone++
+		}
+	}
+	return hid < hiddenByOne && gone < max(1, (len(rows)+int(a.Lapsed))/hiddenPart), nil
+}
+
+// answers reports whether the caller can answer a plea about an item.
+func (a album) answers(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.Moderates }
+
+// answerers returns the user ids of those who are told of a plea.
+func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
+	they := []string{conversation.Name(tx, entry.By)}
+	if conversation.ForFewer(tx, a.post.Seq) { // It has no moderators.
+		return they
+	}
+	for m := range conversation.Moderators(tx) {
+		if len(they) > maxModerators {
+			break
+		}
+		if m.UserId != they[0] && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
+			they = append(they, m.UserId)
+		}
+	}
+	return they
+}
+
+func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
+	tx.Tell(entity.User(tx.Self().Tenant, userID), &pb.NotifyOfPostRequest{UserId: userID, ConversationId: tx.Self().ID, Seq: seq, Why: why})
+}
+
+// pleaded runs on whoever has pleaded, who need not be a member.
+func pleaded(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	return &pb.PleadedResponse{}, nil
+}
+
+func keep(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemResponse, error) {
+	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	a, entry, err := findItem(tx, key)
+	switch {
+	case err != nil:
+		return nil, err
+	case !a.answers(entry):
+		return nil, entity.Errorf(entity.Denied, "only whoever has added an item and moderators can decide to keep it")
+	case entry.PleadedAt != 0:
+		tx.CancelTold(key.AppendTo(nil), &pb.PleasLapseRequest{})
+		showAgain(tx, key)
+		answer(tx, key, pb.RemovalPlea_KEPT)
+	}
+	return &pb.KeepAlbumItemResponse{}, nil
+}
+
+func showAgain(tx *entity.Tx, key pb.AlbumEntryKey) {
+	entry := conversation.AlbumEntries.Edit(tx, key)
+	entry.PleadedAt, entry.Hidden = 0, false
+	conversation.AlbumEntries.Put(tx, key, entry)
+}
+
+// answer ends the pleas about an item that has changed, and tells everybody.
+func answer(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+	endPleas(tx, item, state)
+	tx.EmitUnsigned(&pb.AlbumChanged{Seq: item.Seq})
+}
+
+func endPleas(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+	for key, plea := range pleasAbout(tx, item) {
+		if plea.State == pb.RemovalPlea_WAITING {
+			plea = plea.CloneVT()
+			plea.State = state
+			pleas.Put(tx, key, plea)
+			notify(tx, plea.UserId, item.Seq, pb.PostNotice_PLEA_ANSWERED)
+		}
+	}
+}
+
+func pleasAbout(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalPleaKey, *pb.RemovalPlea] {
+	return pleas.ScanRange(v, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id}, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id + 1})
+}
+
+func lapse(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, error) {
+	key, album := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, pb.AlbumSettingsKey{Seq: req.Seq}
+	entry, ok := conversation.AlbumEntries.Get(tx, key)
+	switch end := tx.CaughtUp(entry.GetPleadedAt()).Add(pleaWait.Of(tx)); {
+	case !albums.Has(tx, album) || ok && entry.PleadedAt == 0:
+	case !ok: // Whoever has added it was erased.
+		answer(tx, key, pb.RemovalPlea_REMOVED)
+	case end.After(tx.Now()) && entry.PleadedAt <= tx.Now().UnixMilli(): // The timer has run early.
+		tx.TellAtUnsigned(key.AppendTo(nil), end, req)
+	case entry.Hidden:
+		row := albums.Edit(tx, album)
+		row.Lapsed++
+		albums.Put(tx, album, row)
+		conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
+		answer(tx, key, pb.RemovalPlea_LAPSED)
+	default:
+		showAgain(tx, key)
+		answer(tx, key, pb.RemovalPlea_UNANSWERED)
+	}
+	return &pb.PleasLapseResponse{}, nil
+}
+
+// outcome returns a plea for the person who has made it. The item may have gone in another way since.
+func outcome(id uint64, plea *pb.RemovalPlea, all []item) *pb.OwnPlea {
+	own := &pb.OwnPlea{ItemId: id, State: plea.State, At: plea.At}
+	switch i := slices.IndexFunc(all, func(one item) bool { return one.id == id }); {
+	case i >= 0:
+		own.Hidden = plea.State == pb.RemovalPlea_WAITING && all[i].Hidden
+	case plea.State != pb.RemovalPlea_LAPSED:
+		own.State = pb.RemovalPlea_REMOVED
+	}
+	return own
+}

@@ -1,0 +1,148 @@
+package albums
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// albumsPage and itemsPage fill a screen.
+	albumsPage = 12
+	itemsPage  = 60
+	// previewItems is two rows of three. They are chosen among previewAmong items.
+	previewItems = 6
+	previewAmong = 12
+	// judgedAtOnce bounds the albums and items of which one query asks who may see them. Each may take three of its query_asks.
+	judgedAtOnce = 60
+	// readAtOnce is the number of rows after which List takes no further album. The smallest step_reads has room for the largest one then.
+	readAtOnce = 800
+)
+
+func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, error) {
+	before, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, albumsPage), albumsPage))
+	if err != nil {
+		return nil, err
+	}
+	resp, reader := &pb.ListAlbumsResponse{}, conversation.ReaderOf(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() || req.About != 0 && !reads(v, reader, req.About) {
+		return resp, nil
+	}
+	rows, bytes := 0, 0
+	for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: cmp.Or(before, math.MaxUint64)}) {
+		if key.Seq <= req.About {
+			break
+		}
+		if rows += 3; rows > readAtOnce || reader.Asked()+previewAmong > judgedAtOnce {
+			resp.Cursor = entity.Cursor(key.Seq + 1)
+			break
+		}
+		if req.About != 0 && row.About != req.About {
+			continue
+		}
+		a, ok := read(v, reader, key.Seq)
+		if !ok {
+			continue
+		}
+		if len(resp.Albums) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.Cursor(key.Seq + 1)
+			break
+		}
+		view, looked := a.view(v)
+		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.Weight(view)
+	}
+	return resp, nil
+}
+
+func reads(v entity.Viewer, reader *conversation.Reader, seq uint64) bool {
+	post := v.Event(seq)
+	return post != nil && reader.Reads(post)
+}
+
+func get(v *entity.View, req *pb.GetAlbumRequest) (*pb.GetAlbumResponse, error) {
+	a, err := find(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	view, _ := a.view(v)
+	return &pb.GetAlbumResponse{Album: view}, nil
+}
+
+// view returns the album as the caller sees it, and about how many rows that has taken.
+func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
+	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: a.post.Seq})
+	view = &pb.AlbumView{
+		Seq: a.post.Seq, Title: conversation.Words(a.post.Body.(*pb.MessageSent).Content), By: a.post.By, At: a.post.At,
+		Shared: a.Shared, MayAdd: a.mayAdd(v) == nil, OnWeb: settings.GetOnWeb(),
+	}
+	if a.About != 0 && reads(v, a.reader, a.About) {
+		view.About = a.About
+	}
+	all, others := a.rows(v), a.SeesOthers()
+	var shown []item
+	for _, one := range slices.Backward(all) {
+		if one.PleadedAt != 0 && a.answers(one.AlbumEntry) {
+			view.Pleaded++
+		}
+		switch {
+		case one.Hidden || !others && !a.Added(one.AlbumEntry):
+		case one.id == a.CoverId:
+			shown = slices.Insert(shown, 0, one)
+		default:
+			shown = append(shown, one)
+		}
+	}
+	view.Items = uint32(len(shown))
+	for _, one := range shown[:min(len(shown), previewAmong)] {
+		if len(view.Preview) < previewItems && a.Sees(one.AlbumEntry) {
+			view.Preview = append(view.Preview, a.show(v, one))
+		}
+	}
+	looked = len(all) + previewAmong
+	for key, plea := range pleas.Scan(v, pb.RemovalPleaBySeq(a.post.Seq)) {
+		if looked++; plea.UserId == v.Caller().User {
+			view.Pleas = append(view.Pleas, outcome(key.Id, plea, all))
+		}
+	}
+	return view, looked
+}
+
+func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, error) {
+	a, err := find(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, itemsPage), itemsPage))
+	if err != nil {
+		return nil, err
+	}
+	resp, bytes := &pb.AlbumItemsResponse{}, 0
+	for key, entry := range conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after}) {
+		more := a.reader.Asked() < judgedAtOnce
+		if req.Pleaded && (entry.PleadedAt == 0 || !a.answers(entry)) || more && !a.Sees(entry) {
+			continue
+		}
+		if !more || len(resp.Items) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.Cursor(key.Id - 1)
+			break
+		}
+		one := a.show(v, item{key.Id, entry})
+		resp.Items, bytes = append(resp.Items, one), bytes+entity.Weight(one)
+	}
+	return resp, nil
+}
+
+// show returns an item that the caller sees.
+func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
+	view := &pb.AlbumItemView{
+		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),
+	}
+	if one.PleadedAt != 0 && a.answers(one.AlbumEntry) {
+		view.PleadedUntil, view.Hidden = v.CaughtUp(one.PleadedAt).Add(pleaWait.Of(v)).UnixMilli(), one.Hidden
+	}
+	return view
+}

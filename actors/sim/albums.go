@@ -1,0 +1,94 @@
+package sim
+
+import (
+	"strings"
+	"unicode/utf16"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// maxAlbums bounds the albums that are planned, each of which leads to another upload.
+const maxAlbums = 3
+
+// An album is one that was made. Random calls would hardly ever bring an album, a file of the caller and a plea together.
+type album struct {
+	in      entity.Ref
+	seq     uint64
+	by      entity.Caller
+	planned bool     // an upload for it
+	fresh   []uint64 // items for which nothing is planned yet
+}
+
+// collected learns from a call that has succeeded.
+func (p *depot) collected(call *entity.Call, reply proto.Message) {
+	switch req := call.Req.(type) {
+	case *pb.CreateAlbumRequest:
+		p.albums = append(p.albums, album{in: call.To, seq: reply.(*pb.CreateAlbumResponse).Seq, by: call.Caller})
+	case *pb.AddToAlbumRequest:
+		for i, a := range p.albums {
+			if a.in == call.To && a.seq == req.Seq {
+				p.albums[i].fresh = append(a.fresh, reply.(*pb.AddToAlbumResponse).ItemIds...)
+			}
+		}
+	}
+}
+
+// collect plans an upload for each new album, and what people do about each new item.
+func (d *driver) collect() {
+	for i := range d.w.check.depot.albums {
+		a := &d.w.check.depot.albums[i]
+		if !a.planned {
+			a.planned = true
+			d.planOwn(a.by, &pb.BeginFileRequest{Bytes: 9, Name: "a.png"})
+		}
+		for _, id := range a.fresh {
+			for _, user := range people {
+				who := entity.Caller{Tenant: a.in.Tenant, User: user, Number: entity.UserNumber(a.in.Tenant, user), Device: d.pick(devices...)}
+				if d.one(2) {
+					d.planOwn(who, &pb.PleadRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
+				}
+			}
+			d.planOwn(a.by, &pb.AlbumItemsRequest{ConversationId: a.in.ID, Seq: a.seq})
+			if !d.one(4) {
+				d.planOwn(a.by, []proto.Message{
+					&pb.KeepAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
+					&pb.RemoveAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
+					&pb.CaptionAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id, Caption: d.text("caption")},
+					&pb.ChangeAlbumRequest{ConversationId: a.in.ID, Seq: a.seq, CoverId: &id, Title: new(d.text("title"))},
+					&pb.GetAlbumRequest{ConversationId: a.in.ID, Seq: a.seq},
+					&pb.RevokeRequest{ConversationId: a.in.ID, Seq: a.seq},
+				}[d.w.rng.IntN(6)])
+			}
+		}
+		a.fresh = nil
+	}
+}
+
+// addToAlbums plans that the owner of a file tries to add it to each album of their tenant, and sometimes makes another one.
+func (d *driver) addToAlbums(u *upload) {
+	for _, t := range d.talks() {
+		if t.ref.Tenant == u.by.Tenant && t.hasPosts() && t.present(u.by.User) && len(d.w.check.depot.albums) < maxAlbums {
+			req := &pb.CreateAlbumRequest{ConversationId: t.ref.ID, Title: d.text("title"), Shared: t.forum.tribe}
+			if !t.forum.tribe || t.forum.visibility == pb.Conversation_PUBLIC { // So that strangers can plead, too.
+				req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
+			}
+			d.planOwn(u.by, req)
+		}
+	}
+	for _, a := range d.w.check.depot.albums {
+		if a.in.Tenant == u.by.Tenant && !u.once {
+			item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: u.picture(d.text("caption")).GetImage()}}
+			d.planOwn(u.by, &pb.AddToAlbumRequest{ConversationId: a.in.ID, Seq: a.seq, Items: []*pb.Album_Item{item, item}})
+		}
+	}
+}
+
+// albumPost returns the content of the post of an album.
+func albumPost(title string) *pb.Content {
+	title = strings.TrimSpace(title)
+	all := &pb.TextEntity{Type: "album", Length: uint32(len(utf16.Encode([]rune(title))))}
+	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: title, Entities: []*pb.TextEntity{all}}}}
+}
