@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
+	"kith/gateway/httpapi"
 	"kith/gateway/signin"
 )
 
@@ -68,6 +72,17 @@ func (n *node) setAccounts(config Config) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// sites returns the tenants with their addresses, in the order of their names.
+func (n *node) sites() (all []httpapi.Site) {
+	tenants := n.shown.Load().Tenants
+	for _, name := range slices.Sorted(maps.Keys(tenants)) {
+		if number, served := n.host.Tenant(name); served {
+			all = append(all, httpapi.Site{Tenant: number, URL: cmp.Or(tenants[name].SignIn.URL, n.httpURL())})
+		}
+	}
+	return all
 }
 
 // signInURL returns the address of the web client with a name, because passkeys refuse an IP address.

@@ -237,7 +237,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: backend{n.host, n.depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
-		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot,
+		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot, Sites: n.sites,
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)

@@ -21,7 +21,7 @@ import (
 	"kith/gateway/limit"
 )
 
-// Deps are the dependencies of a Door. All of them but the last four are required.
+// Deps are the dependencies of a Door. All of them but the last five are required.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter Submitter
@@ -34,10 +34,11 @@ type Deps struct {
 	Now       func() time.Time                        // for the request limits
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
-	Page      fs.FS        // the files of the web client, by path; nil: there is none
-	Exporter  Exporter     // nil: people cannot download their data
-	Docs      Docs         // nil: there is no documentation
-	Depot     *files.Depot // nil: there are no files
+	Page      fs.FS         // the files of the web client, by path; nil: there is none
+	Exporter  Exporter      // nil: people cannot download their data
+	Docs      Docs          // nil: there is no documentation
+	Depot     *files.Depot  // nil: there are no files
+	Sites     func() []Site // nil: public tribes have no pages
 }
 
 // A Door is the HTTP server of the API.
@@ -64,6 +65,7 @@ type Door struct {
 	leads         sync.Map // *route by path; see Lead
 	docs          Docs
 	documents     sync.Map // *route by path; see documenting
+	showcase      *route   // for all paths below its own; nil: there is none
 	nowhere       *route   // for requests that match no route
 	chain         step
 	server        *server
@@ -98,6 +100,9 @@ func New(cfg Config, deps Deps) (*Door, error) {
 		}
 		d.addUploads()
 		d.addDownloads()
+	}
+	if deps.Sites != nil {
+		d.addShowcase(deps.Sites, deps.Page != nil)
 	}
 	if deps.Page != nil {
 		if err := d.addFiles(deps.Page); err != nil {

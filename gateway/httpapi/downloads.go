@@ -57,6 +57,11 @@ func (d *Door) fetch(x *exchange) *problem {
 	if err != nil {
 		return fileRefusal(err)
 	}
+	return d.send(x, f, size)
+}
+
+// send responds with a file that the caller may fetch.
+func (d *Door) send(x *exchange, f *files.File, size files.Size) *problem {
 	from, length, p := x.ranged(f.Bytes)
 	if p != nil {
 		return p
@@ -106,10 +111,12 @@ func (x *exchange) label(f *files.File, size files.Size) {
 	h.SetContentType(f.Mime)
 	h.Set(fasthttp.HeaderContentDisposition, mime.FormatMediaType(disposition, name))
 	h.Set(fasthttp.HeaderAcceptRanges, "bytes")
-	h.Set(fasthttp.HeaderETag, fmt.Sprintf(`"%s-%d"`, x.place.Ref, size)) // A file never changes. Browsers resume only with this.
+	h.Set(fasthttp.HeaderETag, x.tagOf(size)) // A file never changes. Browsers resume only with this.
 	h.Set(fasthttp.HeaderContentSecurityPolicy, filePolicy)
 	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
 }
+
+func (x *exchange) tagOf(size files.Size) string { return fmt.Sprintf(`"%s-%d"`, x.place.Ref, size) }
 
 // stillAllowed returns a function that fails once the caller's device was signed out, or their key revoked.
 // It may be called after the handler has returned.

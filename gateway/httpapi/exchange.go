@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
+	"kith/gateway/showcase"
 )
 
 // An exchange is one request and its response on their way through the wrappers.
@@ -152,6 +153,9 @@ func (d *Door) routed(x *exchange) *problem {
 	r := d.routes[path]
 	if r == nil {
 		r = d.above(path)
+	}
+	if r == nil && strings.HasPrefix(path, showcase.Prefix) {
+		r = d.showcase
 	}
 	if r == nil {
 		r = d.leading(path)

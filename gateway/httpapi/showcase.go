@@ -1,0 +1,213 @@
+package httpapi
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/valyala/fasthttp"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/files"
+	"kith/gateway/limit"
+	"kith/gateway/showcase"
+)
+
+// Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their pictures.
+
+// A Site is a tenant as the open web knows it.
+type Site struct {
+	Tenant entity.Tenant
+	URL    string // where its people open the web client
+}
+
+const (
+	// showcasePolicy lets such a page have its stylesheet and its pictures, and nothing else.
+	showcasePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	// robots keeps crawlers away from all but these pages.
+	robots = "User-agent: *\nAllow: " + showcase.Prefix + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
+	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
+	maxSites = 16
+)
+
+// The rates of one address. An album has 60 pictures on a page.
+var (
+	pageRate    = limit.Rate{Each: time.Second, Burst: 30}
+	pictureRate = limit.Rate{Each: 50 * time.Millisecond, Burst: 300}
+)
+
+// A passer is an address that asks for pages or for pictures.
+type passer struct {
+	address netip.Prefix
+	picture bool
+}
+
+// addShowcase adds the routes of these pages. client says whether the web client is served, too.
+func (d *Door) addShowcase(sites func() []Site, client bool) {
+	passers := limit.NewBuckets[passer]()
+	d.showcase = d.addRoute(showcase.Prefix, "showcase", func(x *exchange) *problem {
+		place, ok := placeOnWeb(string(x.ctx.URI().PathOriginal()))
+		who, rate := passer{limit.SiteOf(d.client(x)), place.Ref != ""}, pageRate
+		if who.picture {
+			rate = pictureRate
+		}
+		if wait := passers.Take(who, rate, d.now()); wait > 0 {
+			p := refuse(entity.Exhausted, "there are too many requests from this address")
+			p.retryAfter = wait
+			return p
+		}
+		if !ok {
+			return x.missing()
+		}
+		return d.showFrom(x, sitesAt(sites(), x.host()), place, client)
+	}, fasthttp.MethodGet, fasthttp.MethodHead)
+	style := newPageFile(showcase.StylePath, showcase.Style)
+	style.cache = forever
+	d.addRoute(showcase.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	d.addPage("/robots.txt", "page", "text/plain; charset=utf-8", []byte(robots))
+}
+
+// placeOnWeb reads a path. Each page has only one.
+func placeOnWeb(path string) (place *pb.FilePlace, ok bool) {
+	place = &pb.FilePlace{}
+	parts := strings.Split(strings.TrimPrefix(path, showcase.Prefix), "/")
+	if last := len(parts) - 1; last > 0 && conversation.IsFile(parts[last]) {
+		place.Ref, parts = parts[last], parts[:last]
+	}
+	numbers := []*uint64{&place.ConversationId, &place.Seq}
+	for i, part := range parts {
+		n, err := strconv.ParseUint(part, 10, entity.NumberBits)
+		if err != nil || part[0] == '0' || i >= len(numbers) {
+			return place, false
+		}
+		*numbers[i] = n
+	}
+	return place, true
+}
+
+// sitesAt returns the tenants that have a host name, or all if none has. The id of a tribe then says whose it is.
+func sitesAt(all []Site, host string) []Site {
+	there := slices.DeleteFunc(slices.Clone(all), func(s Site) bool {
+		u, err := url.Parse(s.URL)
+		return err != nil || !strings.EqualFold(u.Hostname(), host)
+	})
+	if len(there) == 0 {
+		there = all
+	}
+	return there[:min(len(there), maxSites)]
+}
+
+// showFrom responds with a page or a picture of the first tenant that has it.
+func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
+	for _, site := range sites {
+		var p *problem
+		if x.caller, x.place = limit.Stranger(site.Tenant, d.client(x)), place; place.Ref != "" {
+			p = d.showPicture(x)
+		} else {
+			p = d.showPage(x, &showcase.Visit{Origin: strings.TrimRight(site.URL, "/"), Client: client})
+		}
+		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
+			return p
+		}
+	}
+	return x.missing()
+}
+
+func (d *Door) showPage(x *exchange, visit *showcase.Visit) *problem {
+	var failed *problem
+	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
+	visit.Ask = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
+		c, refused := d.registry.OwnCall(x.caller, req)
+		if refused != nil {
+			failed = refusal(refused)
+			return nil, refused
+		}
+		if reply, failed = d.await(c, 0); failed == nil {
+			return reply, nil
+		}
+		if failed.Status == fasthttp.StatusNotFound {
+			return nil, entity.Errorf(entity.NotFound, "%s", failed.Detail)
+		}
+		return nil, entity.Errorf(entity.Internal, "%s", failed.Detail)
+	}
+	body, err := visit.Page()
+	if err != nil {
+		return failed
+	}
+	if x.html(); !x.unchanged(fmt.Sprintf(`W/"%.8x"`, sha256.Sum256(body))) {
+		if accepts(x.field(fasthttp.HeaderAcceptEncoding), "gzip") {
+			x.ctx.Response.Header.Set(fasthttp.HeaderContentEncoding, "gzip")
+			body = fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestSpeed)
+		}
+		x.ctx.SetBody(body)
+	}
+	return nil
+}
+
+// showPicture responds with a thumbnail. Films, documents and pictures in their full size are for people with an account.
+func (d *Door) showPicture(x *exchange) *problem {
+	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
+	if !ok || d.depot == nil {
+		return refuse(entity.NotFound, "there is no such picture")
+	}
+	f, err := d.depot.Find(x.caller, x.place, size)
+	switch {
+	case err != nil:
+		return fileRefusal(err)
+	case f.Kind != pb.FileFacts_PICTURE:
+		return refuse(entity.NotFound, "there is no such picture")
+	case x.unchanged(x.tagOf(size)):
+		return nil
+	}
+	return d.send(x, f, size)
+}
+
+// unchanged reports whether the browser has the response already. It has to ask each time, because a post may get fewer readers.
+func (x *exchange) unchanged(tag string) bool {
+	x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-cache")
+	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
+	known := strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), tag)
+	if known {
+		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
+	}
+	return known
+}
+
+// missing is the response for all that is not on the web. It does not depend on the reason.
+func (x *exchange) missing() *problem {
+	x.html()
+	x.ctx.SetStatusCode(fasthttp.StatusNotFound)
+	x.ctx.SetBody(showcase.Missing(x.language()))
+	return nil
+}
+
+func (x *exchange) html() {
+	h := &x.ctx.Response.Header
+	h.SetContentType(pageTypes[".html"])
+	h.Set(fasthttp.HeaderContentSecurityPolicy, showcasePolicy)
+	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
+	h.Add(fasthttp.HeaderVary, "Accept-Encoding, Accept-Language")
+}
+
+// language returns the one that Accept-Language prefers.
+func (x *exchange) language() *showcase.Language {
+	best, most := showcase.Languages[0], 0.0
+	for item := range strings.SplitSeq(x.field(fasthttp.HeaderAcceptLanguage), ",") {
+		name, parameters, _ := strings.Cut(item, ";")
+		code, _, _ := strings.Cut(strings.TrimSpace(name), "-")
+		for _, l := range showcase.Languages {
+			if q := quality(parameters); strings.EqualFold(code, l.Code) && q > most {
+				best, most = l, q
+			}
+		}
+	}
+	return best
+}

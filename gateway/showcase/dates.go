@@ -1,0 +1,77 @@
+package showcase
+
+import (
+	"fmt"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/geo"
+)
+
+// A date is one of a gathering. It has an area, and never an address or the people who come.
+type date struct {
+	Path, Title, When, Weekday, Zone, Seats string
+	Starts, Ends                            time.Time
+	Area                                    *point
+	Cancelled, Repeats                      bool
+
+	description string
+}
+
+// A point is the middle of an area, to about a kilometre.
+type point struct{ Latitude, Longitude string }
+
+func (p *point) String() string { return p.Latitude + ", " + p.Longitude }
+
+func middleOf(cell string) *point {
+	area, ok := geo.Parse(cell)
+	if !ok {
+		return nil
+	}
+	return &point{fmt.Sprintf("%.2f", area.Centre().Lat), fmt.Sprintf("%.2f", area.Centre().Lng)}
+}
+
+// dates returns the next gatherings.
+func (v *Visit) dates() (all []*date, err *entity.Error) {
+	found, err := ask[*pb.ListGatheringsResponse](v, &pb.ListGatheringsRequest{ConversationId: v.Tribe, Limit: datesShown, Once: true})
+	for _, one := range found.GetGatherings() {
+		all = append(all, v.date(one))
+	}
+	return all, err
+}
+
+func (v *Visit) gathering(p *post, seq uint64) *entity.Error {
+	found, err := ask[*pb.GetGatheringResponse](v, &pb.GetGatheringRequest{ConversationId: v.Tribe, Seq: seq})
+	if err != nil {
+		return err
+	}
+	g := found.Gathering
+	p.Date, p.Title, p.words, p.Text = v.date(g), g.Title, g.Description, spans(&pb.Text{Text: g.Description})
+	return nil
+}
+
+func (v *Visit) date(g *pb.GatheringItem) *date {
+	zone, err := time.LoadLocation(g.Zone)
+	if err != nil {
+		zone = time.UTC
+	}
+	l := v.Language
+	d := &date{
+		Path: v.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),
+		Area: middleOf(g.Area), Cancelled: g.Cancelled, Repeats: g.Date < g.Dates, description: g.Description,
+	}
+	until := d.Ends.Format("15:04")
+	if l.Day(d.Ends) != l.Day(d.Starts) {
+		until = l.Day(d.Ends) + ", " + until
+	}
+	d.When, d.Weekday = fmt.Sprintf("%s, %s – %s", l.Day(d.Starts), d.Starts.Format("15:04"), until), l.weekdays[d.Starts.Weekday()]
+	switch {
+	case g.Seats == 0 || g.Cancelled:
+	case g.Going >= g.Seats || g.Waiting > 0:
+		d.Seats = l.Say("Full, with a waiting list")
+	default:
+		d.Seats = l.Count("Free seats: %d", int(g.Seats-g.Going))
+	}
+	return d
+}

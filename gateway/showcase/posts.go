@@ -1,0 +1,132 @@
+package showcase
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+type post struct {
+	Path, Author, Initial, Day string
+	Named                      bool // Author is their name.
+	At                         time.Time
+	Hue, Likes, Comments       int
+	Title                      string // of an album or a gathering
+	Text                       []span
+	Pictures                   []picture
+	More                       int // items of an album that are not among the pictures
+	Link, Host                 string
+	Album                      bool
+	Date                       *date
+
+	words string
+}
+
+type picture struct {
+	Small, Large, Caption string
+	Width, Height         uint32
+	Film                  bool // It is only the poster of one.
+}
+
+// post returns what the web shows of a post. Of places, contacts, voice and documents that is nothing.
+func (v *Visit) post(item *pb.PostItem) (*post, *entity.Error) {
+	content, at := item.Content, time.UnixMilli(item.At).UTC()
+	p := &post{
+		Path: v.path(item.Seq), At: at, Day: v.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
+		words: conversation.Words(content),
+	}
+	name := v.name(item.By)
+	p.Author, p.Named = cmp.Or(name, v.Language.Say("A member")), name != ""
+	p.Initial, p.Hue = initial(p.Author), hue(p.Author)
+	text := cmp.Or(conversation.TextOf(content), &pb.Text{Text: p.words})
+	marked := func(as string) bool {
+		return slices.ContainsFunc(text.Entities, func(e *pb.TextEntity) bool { return e.Type == as })
+	}
+	switch {
+	case marked("album"):
+		return p, v.album(p, item.Seq)
+	case marked("gathering"):
+		return p, v.gathering(p, item.Seq)
+	}
+	p.Text = spans(text)
+	for _, one := range itemsOf(content) {
+		p.Pictures = v.appendPicture(p.Pictures, item.Seq, one, "")
+	}
+	if to := webAddress(cmp.Or(content.GetPost().GetLink(), content.GetLink()).GetUrl()); to != nil {
+		p.Link, p.Host = to.String(), to.Hostname()
+	}
+	return p, nil
+}
+
+// name returns the name of an author who lets everybody be told what they have written, or "".
+func (v *Visit) name(userID string) string {
+	name, known := v.names[userID]
+	if known || userID == "" {
+		return name
+	}
+	if may, _ := ask[*pb.MayNameResponse](v, &pb.MayNameRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
+		card, _ := ask[*pb.CardResponse](v, &pb.CardRequest{UserId: userID})
+		name = strings.TrimSpace(card.GetPerson().GetFirstName() + " " + card.GetPerson().GetLastName())
+	}
+	if v.names == nil {
+		v.names = map[string]string{}
+	}
+	v.names[userID] = name
+	return name
+}
+
+func itemsOf(c *pb.Content) []*pb.Album_Item {
+	switch {
+	case c.GetImage() != nil:
+		return []*pb.Album_Item{{Type: &pb.Album_Item_Image{Image: c.GetImage()}}}
+	case c.GetVideo() != nil:
+		return []*pb.Album_Item{{Type: &pb.Album_Item_Video{Video: c.GetVideo()}}}
+	case c.GetAlbum() != nil:
+		return c.GetAlbum().Items
+	}
+	return c.GetPost().GetItems()
+}
+
+// appendPicture leaves out what is not on this server: a page makes no browser call another one.
+func (v *Visit) appendPicture(all []picture, seq uint64, item *pb.Album_Item, caption string) []picture {
+	image := cmp.Or(item.GetImage(), item.GetVideo().GetPoster())
+	if !conversation.IsFile(image.GetMedia().GetRef()) {
+		return all
+	}
+	path := v.file(seq, image)
+	return append(all, picture{Small: path + "?size=small", Large: path, Caption: caption, Width: image.Width, Height: image.Height, Film: item.GetVideo() != nil})
+}
+
+func (v *Visit) album(p *post, seq uint64) *entity.Error {
+	found, err := ask[*pb.GetAlbumResponse](v, &pb.GetAlbumRequest{ConversationId: v.Tribe, Seq: seq})
+	if err != nil {
+		return err
+	}
+	p.Album, p.Title, p.words = true, found.Album.Title, ""
+	for _, one := range found.Album.Preview {
+		p.Pictures = v.appendPicture(p.Pictures, seq, one.Item, one.Caption)
+	}
+	p.More = int(found.Album.Items) - len(p.Pictures)
+	return nil
+}
+
+// wholeAlbum replaces the preview of an album by a page of its items, and returns the address of the next.
+func (v *Visit) wholeAlbum(p *post) (next string, err *entity.Error) {
+	found, err := ask[*pb.AlbumItemsResponse](v, &pb.AlbumItemsRequest{ConversationId: v.Tribe, Seq: v.Seq, Cursor: v.After})
+	if err != nil {
+		return "", err
+	}
+	p.Pictures, p.More = nil, 0
+	for _, one := range found.Items {
+		p.Pictures = v.appendPicture(p.Pictures, v.Seq, one.Item, one.Caption)
+	}
+	if found.Cursor != "" {
+		next = p.Path + after(found.Cursor)
+	}
+	return next, nil
+}
