@@ -45,7 +45,7 @@ async function withEvents(ann, all) {
   await announces(tomas, 'New Year’s swim, no wetsuits', 400, {}, all.slice(2));
   const full = await announces(priya, 'Rescue practice in the pool', 160, { seats: 3, zone: 'Asia/Hong_Kong', address: 'Lane 4' }, [...all.slice(1), ann]);
   const where = { address: 'Sha Ha slipway, Sai Kung', area: latLngToCell(48.88, 2.37, 8), description: 'Round the island and back, at the pace of the slowest. Bring a bright cap and something warm to drink.' };
-  const seated = await announces(priya, 'Dawn swim to Sharp Island', 9, { ...where, seats: 11, guests: 1 }, [...all.slice(1), ann]);
+  const seated = await announces(priya, 'Dawn swim to Sharp Island', 9, { ...where, seats: 11, guests: 1, readers: { kind: 'PUBLIC' } }, [...all.slice(1), ann]);
   await tomas.call('Messages.Send', { conversation_id: (await tomas.call('Directs.Open', { user_id: ann.id })).conversation_id, content: { shared_post: { conversation_id, seq: seated } } });
   return { events: { tribe: conversation_id, series, full, seated } };
 }
@@ -81,7 +81,25 @@ async function withTribes(ann, all) {
   await wang.call('Tribes.Create', { request_id: 'tribe', name: '巴黎周日包饺子', visibility: 'LISTED', tags: ['sundays', '美食'], home });
   await max.call('Channels.Create', { request_id: 'tides', name: 'Harbour tide tables', description: 'High and low water, every morning at six.', public: true });
   for (const p of all) await p.call('Posts.View', { conversation_id, seqs: [seq] });
-  return { ...await withEvents(ann, all), tribe: conversation_id, posted: seq, listed: listed.conversation_id };
+  return { ...await withEvents(ann, all), ...await withAlbums(ann, all, conversation_id), tribe: conversation_id, posted: seq, listed: listed.conversation_id };
+}
+
+/** withAlbums gives Ann's tribe albums, in one of which somebody wants a picture removed. */
+async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
+  const album = async (title, kind, arts) => {
+    const { seq } = await priya.call('Albums.Create', { conversation_id, title, shared: true, readers: { kind } });
+    for (const [i, art] of arts.entries()) {
+      const who = i % 2 ? tomas : priya;
+      await who.call('Albums.Add', { conversation_id, seq, items: [{ image: { media: await upload(who, await picture(art, 900, 600)), caption: 'Just before the wind came' } }] });
+    }
+    return seq;
+  };
+  await album('Ideas for the new boathouse', 'MEMBERS', []);
+  await album('Night paddle', 'MEMBERS', ['night']);
+  const seq = await album('Round Sharp Island', 'PUBLIC', ['dawn', 'ridge', 'night', 'bay', 'cove', 'dusk', 'bay']);
+  await max.call('Albums.Plead', { conversation_id, seq, item_id: 7 });
+  await ann.call('Messages.Send', { conversation_id, content: { text: { text: 'Beginners are welcome on Sundays: https://paddlers.example/start' } }, readers: { kind: 'PUBLIC' } });
+  return { album: seq };
 }
 
 /** town fills somebody's chats, and returns the addresses of what is in them. */
@@ -172,7 +190,7 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, events, tribe, posted, listed }) => {
+const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, events, tribe, posted, listed, album }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
@@ -290,6 +308,11 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'tribes-events-guests': [`#/t/${events.tribe}/${events.series}`, (page) => page.locator('.one-post .gathered').click()],
     'tribes-events-new': [`#/t/${events.tribe}/events`, (page) => page.locator('.planning .main').click()],
     'tribes-events-calendar': ['#/t/events', (page) => page.locator('.stack .acts button').click()],
+    'tribes-albums': [`#/t/${tribe}/albums`],
+    'tribes-albums-new': [`#/t/${tribe}/albums`, async (page) => { await page.locator('.stack .acts .main').click(); await page.locator('dialog select').selectOption('PUBLIC'); }],
+    'tribes-albums-one': [`#/t/${tribe}/${album}`, (page) => page.locator('.plea').waitFor()],
+    'tribes-albums-viewer': [`#/t/${tribe}/${album}`, (page) => page.locator('.one-post .prints .tile').nth(1).click()],
+    ...Object.fromEntries(Object.entries({ tribe, album: `${tribe}/${album}`, events: events.tribe, missing: 1 }).map(([name, path]) => [`web-${name}`, [`t/${path}`]])),
     'tribes-page': [`#/t/of/${priya.id}`],
     people: ['#/people'],
     friend: [`#/people/${friend}`],

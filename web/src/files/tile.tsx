@@ -22,10 +22,10 @@ function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image):
   return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }
 
-interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean }
+interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean; label?: string; open?: () => void }
 
-/** Tile has its picture while it is less than a screen away. With stop, Tab stops at it. */
-export function Tile({ item, index, grow, stop, conversation, message, sending }: Props) {
+/** Tile has its picture while it is less than a screen away. With stop, Tab stops at it. With open, a click does that. */
+export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
   const image = item.image ?? item.video?.poster;
   const ref = image?.media?.ref;
   const foreign = message && !(item.image ?? item.video)?.media?.ref?.startsWith('kith-'); // Another app knows what its ref means.
@@ -46,14 +46,15 @@ export function Tile({ item, index, grow, stop, conversation, message, sending }
   const src = useUnsent(sending, ref) ?? url;
   const blur = useBlur(ours ? image?.blur : undefined); // Only that of an upload was made by the server.
   const troubled = foreign ? 'foreign' : !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
-  const name = item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo;
+  const name = [item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo, label].filter(Boolean).join(': ');
   const click = async () => {
-    if (troubled) again();
+    if (open && troubled !== 'failed') open(); // Also one whose file is gone can be removed there.
+    else if (troubled) again();
     else if (message) (await import('./viewer.tsx')).view(conversation, message, index);
   };
   return (
     <button class="tile" ref={box} style={{ flexGrow: grow }} tabIndex={stop ? 0 : -1} aria-label={troubled ? `${name}: ${say.troubles[troubled]}` : name}
-      aria-disabled={!message || (troubled && troubled !== 'failed')} onClick={click}>
+      aria-disabled={!message || (!open && troubled && troubled !== 'failed')} onClick={click}>
       {blur && !isFinal(troubled) && <img src={blur} alt="" />}
       {src && <img src={src} alt="" draggable={false} />}
       {troubled ? <Troubled trouble={troubled} /> : item.video && message && <><span class="pill num">{length(item.video.duration_ms)}</span><span class="ring"><Icon name="play" /></span></>}

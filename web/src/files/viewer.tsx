@@ -1,6 +1,7 @@
 // A picture or a film on the whole screen, from where the person goes through the others of the conversation.
 
 import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { open } from '../api/link.ts';
 import type { FilePlace } from '../api/types.gen.ts';
@@ -9,7 +10,7 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import type { Message } from '../store/log.ts';
-import { dialog } from '../store/state.ts';
+import { dialog, nameOf, person } from '../store/state.ts';
 import { moment, t } from '../text/index.ts';
 import { captionOf } from './content.ts';
 import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
@@ -22,20 +23,25 @@ import { useZoom } from './zoom.ts';
 
 export const view = (conversation: number, message: Message, index: number) => openSheet(() => <Viewer conversation={conversation} first={{ message, index, item: slidesOf(message).find((s) => s.index === index)?.item ?? {} }} />);
 
+/** Among are pictures that are not in messages, such as those of an album, with what can be done about each. */
+interface Among { all: () => Promise<Slide[]>; below: (slide: Slide) => ComponentChildren }
+
+export const viewAmong = (conversation: number, first: Slide, among: Among) => openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
+
 /** viewOnce shows a picture that the person has just opened. */
 export const viewOnce = (conversation: number, message: Message) => openSheet(() => <Viewer conversation={conversation} first={{ message, index: 0, item: { image: message.body.content!.image } }} once />);
 
 const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({ ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref, conversation_id, seq: message.seq });
 
-/** nameOf is what a picture or a film is saved as. Only its sender knows what it was called. */
-function nameOf({ message: { at }, index, item }: Slide): string {
+/** fileName is what a picture or a film is saved as. Only its sender knows what it was called. */
+function fileName({ message: { at }, index, item }: Slide): string {
   const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace('T', ' ').replaceAll(':', '-');
   const type = (item.image ?? item.video)?.media?.mime?.split('/')[1] ?? '';
   return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${{ jpeg: 'jpg', quicktime: 'mov' }[type] ?? type}`;
 }
 
 /** useSlides has the neighbours of the one that is shown before the person asks for them. */
-function useSlides(conversation: number, first: Slide, alone: boolean) {
+function useSlides(conversation: number, first: Slide, alone: boolean, among?: Among) {
   const slides = useSignal(alone ? [first] : slidesOf(first.message));
   const shown = useSignal(first);
   const at = slides.value.findIndex((s) => s.message.seq === shown.value.message.seq && s.index === shown.value.index);
@@ -49,6 +55,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean) {
       }, () => {}); // What is here can be seen.
     }, [seq]);
   }
+  useEffect(() => { among?.all().then((all) => { if (all.some((s) => s.index === first.index)) slides.value = all; }, () => {}); }, []);
   useEffect(() => whenGone((gone) => {
     if (gone(placeOf(conversation, shown.value))) closeSheet();
     slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));
@@ -56,9 +63,9 @@ function useSlides(conversation: number, first: Slide, alone: boolean) {
   return { shown, before: slides.value[at - 1], after: slides.value[at + 1] };
 }
 
-function Viewer({ conversation, first, once = false }: { conversation: number; first: Slide; once?: boolean }) {
+function Viewer({ conversation, first, once = false, among }: { conversation: number; first: Slide; once?: boolean; among?: Among }) {
   const box = useRef<HTMLDialogElement>(null);
-  const { shown, before, after } = useSlides(conversation, first, once);
+  const { shown, before, after } = useSlides(conversation, first, once || Boolean(among), among);
   const unsaved = useSignal<Trouble | undefined>(undefined);
   const show = (next?: Slide) => { if (next) { shown.value = next; unsaved.value = undefined; zoom.reset(); box.current!.focus(); } };
   const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
@@ -82,10 +89,10 @@ function Viewer({ conversation, first, once = false }: { conversation: number; f
   return (
     <dialog class="viewer" ref={box} tabIndex={-1} aria-label={item.video ? t.video : t.photo} onKeyDown={keys} onContextMenu={(e) => { if (!saves) e.preventDefault(); }}>
       <div class="bar">
-        <span class="grow" aria-live="polite"><b class="cut" dir="auto">{d && authorOf(d, message)}</b><span class="small cut">{unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}</span></span>
+        <span class="grow" aria-live="polite"><b class="cut" dir="auto">{among ? nameOf(person(message.by!)) : d && authorOf(d, message)}</b><span class="small cut">{unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}</span></span>
         {item.image && <><Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} /><Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} /></>}
-        {!once && <Tool icon="chats" name={say.toMessage} act={() => { closeSheet(); go(toChat(conversation, message.seq)); }} />}
-        {saves && <Tool icon="take" name={say.download} act={() => download(place, nameOf(shown.value)).catch((no) => { unsaved.value = troubleOf(no); })} />}
+        {!once && !among && <Tool icon="chats" name={say.toMessage} act={() => { closeSheet(); go(toChat(conversation, message.seq)); }} />}
+        {saves && <Tool icon="take" name={say.download} act={() => download(place, fileName(shown.value)).catch((no) => { unsaved.value = troubleOf(no); })} />}
         <Tool icon="x" name={t.close} act={closeSheet} />
       </div>
       <div class={zoom.scale > 1 ? 'stage near' : 'stage'} style={zoom.style} {...zoom.on}>
@@ -95,6 +102,7 @@ function Viewer({ conversation, first, once = false }: { conversation: number; f
       {after && <Tool icon="next" name={say.next} act={() => show(after)} />}
       {[before, after].map((s, i) => s && <Ahead key={i} place={placeOf(conversation, s, true)} />)}
       {caption && <p class="caption" dir="auto" tabIndex={0}>{caption}</p>}
+      {among?.below(shown.value)}
     </dialog>
   );
 }

@@ -19,7 +19,7 @@ type Filter = keyof typeof say.filters;
 const filters: Record<Filter, What[]> = {
   all: [],
   people: ['JOINED', 'LEFT', 'REMOVED', 'REQUEST_DECLINED'],
-  sanctions: ['BANNED', 'UNBANNED', 'RESTRICTED', 'ALL_DELETED', 'COMMENT_DELETED', 'REPORT_DECIDED'],
+  sanctions: ['BANNED', 'UNBANNED', 'RESTRICTED', 'ALL_DELETED', 'COMMENT_DELETED', 'ALBUM_ITEM_REMOVED', 'REPORT_DECIDED'],
   roles: ['RANK_CHANGED', 'ROLE_CREATED', 'ROLE_CHANGED', 'ROLE_DELETED', 'ROLE_GIVEN', 'ROLE_TAKEN', 'TITLE_SET'],
   settings: ['SETTING_CHANGED', 'LINK_CREATED', 'LINK_REVOKED'],
   messages: ['EDITED', 'DELETED', 'ALL_DELETED', 'PINNED', 'UNPINNED'],

@@ -18,7 +18,7 @@ import { t } from '../text/all.ts';
 import { same } from './activity.ts';
 import { favourites } from './own.ts';
 import { later, toList, toPost, type Rights } from './parts.tsx';
-import { authorOf, textOf } from './post.tsx';
+import { authorOf, isAlbum, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
 import { say } from './words.ts';
 
@@ -37,7 +37,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
   const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
   const poll = isPoll({ content }) && pollNow(conversation_id, seq);
-  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
+  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && !isAlbum(content) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
   const remove = () => {
     if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
@@ -94,17 +94,18 @@ export function sanctions(conversation: number, user: string | undefined, rights
   return all.filter((item) => item !== false);
 }
 
-export const copyLink = (to: string) => void navigator.clipboard.writeText(`${location.origin}${location.pathname}${to}`).then(() => { refusal.value = say.linkCopied; });
+/** copyLink prefers the page that something has on the open web: it needs no account, and other apps can show a preview of it. */
+export const copyLink = (to: string, onWeb?: boolean) => void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => { refusal.value = say.linkCopied; });
 
 /** shareMenu hands on a link, never a copy: the server decides for each reader. */
-export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq = 0, readers }: PostItem) {
+export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq = 0, readers, on_web }: PostItem) {
   const send = (ids: readonly number[]) => {
     for (const id of ids) void post('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
     refusal.value = say.shared(ids.length);
   };
   openMenu(at, say.share, [
     { icon: 'forward', name: say.sendToChat, act: () => later(import('../messages/forwarding.tsx'), ({ ToChats }) => openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />)) },
-    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq)) },
+    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
   ], readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>, back);
 }
 

@@ -55,7 +55,7 @@ export const askToJoin = ({ conversation_id, question }: Pick<Known, 'conversati
 export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
   const d = dialog(tribe.conversation_id);
   openMenu(at, say.thisTribe, [
-    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id)) },
+    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
     d && (isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
     tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
   ], undefined, back);

@@ -19,7 +19,7 @@ import type { Rights } from './parts.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
 
-const owners: Rights = ['SEND', 'SEND_PICTURES', 'SEND_FILMS', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'PIN', 'DELETE_MESSAGES'];
+const owners: Rights = ['SEND', 'SEND_PICTURES', 'SEND_FILMS', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'PIN', 'DELETE_MESSAGES', 'ADD_TO_ALBUMS'];
 const followers: Rights = ['REACT'];
 
 /** AmongChats is what the address of a chat shows for a page. That of a tribe leads on to the tribe. */

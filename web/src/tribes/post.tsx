@@ -51,6 +51,8 @@ export const readersOf = (kind: ReadersKind | undefined, page: unknown) => (!kin
 
 export const textOf = (c: Content = {}) => c.text ?? c.post?.text ?? { text: captionOf(c) };
 
+export const isAlbum = (c?: Content) => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));
+
 interface Shown {
   item: PostItem;
   renew: () => Promise<void>;
@@ -76,6 +78,7 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
       {away && item.tribe && <p class="where small"><Icon name="tribes" small /><a class="cut" dir="auto" href={toWall(item)}>{item.tribe}</a></p>}
       <Author item={item}><button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}><Icon name="more" /></button></Author>
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
+      {children && gatheringOf(item) && <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />}
       <footer>
         <Like conversation={conversation_id} item={item} renew={renew} may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))} />
         {!children && <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}><Icon name="chats" />{comments > 0 && number(comments)}</a>}
@@ -115,7 +118,7 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
         <p class="author"><Named by={item.by} />{rank && <span class="chip on">{rank}</span>}</p>
         <p class="small faint">
           {item.seq ? <><a href={toPost(item)}><time title={moment(item.at!)}>{brief(item.at!)}</time></a>{item.edited_at ? ` · ${t.edited}` : ''} · </> : null}
-          <span class="keep-line"><Icon name={icons[kind]} />{say.visibleTo[kind]}</span>
+          <span class="keep-line"><Icon name={icons[kind]} />{item.on_web ? say.onTheWeb : say.visibleTo[kind]}</span>
         </p>
       </div>
       {children}
@@ -134,6 +137,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
   const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (!inside && gatheringOf({ content })) return <div class="to-gather"><Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} /></div>;
+  if (isAlbum(content)) return <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} quiet />;
   if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
   const host = hostOf(link?.url ?? '');
@@ -153,7 +157,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
 }
 
 /** ratios are those of the whole gallery, by the number of its pictures. */
-const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
+export const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
 
 export function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
   const box = useRef<HTMLParagraphElement>(null);

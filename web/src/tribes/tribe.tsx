@@ -45,6 +45,7 @@ async function ask(conversation_id: number): Promise<Known> {
 }
 
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
+const albums = () => import('../albums/shelf.tsx');
 const manage = () => import('./manage.tsx');
 const events = () => import('../gatherings/lists.tsx');
 
@@ -71,7 +72,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
             <div class="wall">
               <div class="stack">
                 <Standing tribe={tribe} />
-                {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header><Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} /></> : <>
+                {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header>{at === 'albums' ? <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} /> : <Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} />}</> : <>
                   {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
                   {planned.coming[0] && !hashtag && <div class="unless-aside"><Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet /></div>}
                   <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} banned={tribe.banned} />
@@ -79,6 +80,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
               </div>
               {!at && <div class="aside">
                 {planned.coming[0] && <Lazy load={events} what="Beside" props={planned} quiet />}
+                <Lazy load={albums} what="LatestPictures" props={{ conversation }} quiet />
                 <Front tribe={tribe} />
                 {tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}
               </div>}
@@ -105,9 +107,9 @@ function Absent({ conversation, seq, refused }: { conversation: number; seq?: nu
 
 export type Part = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
 
-function partsOf({ role, rights, reports, requests }: Known) {
-  const all: [Part | '', IconName, unknown, number?][] = [
-    ['', 'write', true], ['events', 'event', true], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
+function partsOf({ role, rights, reports, requests, visibility }: Known) {
+  const all: [Part | 'albums' | '', IconName, unknown, number?][] = [
+    ['', 'write', true], ['events', 'event', true], ['albums', 'photo', role || visibility === 'PUBLIC'], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
     ['reports', 'flag', rights.includes('DELETE_MESSAGES'), reports], ['records', 'clock', rights.includes('SEE_LOG')], ['settings', 'settings', role],
   ];
   return all.filter(([, , shown]) => shown);
@@ -118,7 +120,7 @@ function reveal(row: HTMLElement | null) {
   if (row) requestAnimationFrame(() => { if (row.scrollWidth > row.clientWidth) row.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); });
 }
 
-const Parts = ({ tribe, at }: { tribe: Known; at: Part | '' }) => (
+const Parts = ({ tribe, at }: { tribe: Known; at: Part | 'albums' | '' }) => (
   <nav class="menu" aria-label={t.whatToShow} ref={reveal}>
     {partsOf(tribe).map(([part, icon, , waiting]) => (
       <a key={part} href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)} aria-current={part === at ? 'page' : undefined}>

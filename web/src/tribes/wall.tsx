@@ -97,6 +97,7 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
       <button class="grow" aria-haspopup="dialog" onClick={() => write()}><PersonFace id={me.value} size={36} />{d.info?.page_of ? say.writeOnPage : say.writeToTribe}</button>
       {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={adding} title={adding} onClick={() => askFor(media(rights), true, (files) => write({ files }))}><Icon name="photo" /></button>}
       {rights.includes('ORGANISE') && !d.info?.page_of && <button class="icon" aria-label={say.newEvent} title={say.newEvent} onClick={() => later(import('../gatherings/form.tsx'), (m) => m.announce(d.conversation_id!))}><Icon name="event" /></button>}
+      {d.info?.page_of && <button class="icon" aria-label={say.newAlbum} title={say.newAlbum} onClick={() => later(import('../albums/actions.tsx'), (m) => m.create(d.conversation_id!))}><Icon name="copy" /></button>}
       {rights.includes('SEND_POLLS') && <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}><Icon name="poll" /></button>}
     </div>
   );

@@ -149,7 +149,7 @@ export function Audience({ conversation: conversation_id, page, readers, set }: 
   return (
     <div class="readers">
       <ul class="rows"><Choice<ReadersKind> name={say.whoSees} now={kind} among={among} set={(to) => set({ kind: to })} /></ul>
-      <p class="small soft" aria-live="polite">{(page ? say.readersOfPage : say.readersSay)[named]} {counted && (now.at_most ? say.atMost(now.at_most) : say.nobodyNow)}</p>
+      <p class="small soft" aria-live="polite">{(page ? say.readersOfPage : say.readersSay)[named]} {now?.on_web && say.alsoOnTheWeb}{counted && (now.at_most ? say.atMost(now.at_most) : say.nobodyNow)}</p>
       {kind === 'CHOSEN' && <Chosen conversation={conversation_id} ids={readers.user_ids ?? []} set={(user_ids) => set({ kind, user_ids })} />}
     </div>
   );

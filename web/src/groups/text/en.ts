@@ -119,6 +119,7 @@ export const en = {
     EDITED: (by: string) => `${by} edited a message`,
     DELETED: (by: string, who: string) => `${by} deleted a message by ${who}`,
     ALL_DELETED: (by: string, who: string) => `${by} deleted everything by ${who}`,
+    ALBUM_ITEM_REMOVED: (by: string, who: string) => `${by} removed a picture by ${who} from an album`,
     COMMENT_DELETED: (by: string, who: string) => `${by} deleted a comment by ${who}`,
     REPORT_DECIDED: (by: string) => `${by} decided about a report`,
   },

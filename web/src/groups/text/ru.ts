@@ -121,6 +121,7 @@ export const ru: Words = {
     EDITED: (by) => `${by} меняет сообщение`,
     DELETED: (by, who) => `${by} удаляет сообщение, автор: ${who}`,
     ALL_DELETED: (by, who) => `${by} удаляет все сообщения, автор: ${who}`,
+    ALBUM_ITEM_REMOVED: (by, who) => `${by} убирает снимок из альбома: ${who}`,
     COMMENT_DELETED: (by, who) => `${by} удаляет комментарий: ${who}`,
     REPORT_DECIDED: (by) => `${by} выносит решение по жалобе`,
   },

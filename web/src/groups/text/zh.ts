@@ -121,6 +121,7 @@ export const zh: Words = {
     EDITED: (by) => `${by}编辑了一条消息`,
     DELETED: (by, who) => `${by}删除了${who}的一条消息`,
     ALL_DELETED: (by, who) => `${by}删除了${who}的全部消息`,
+    ALBUM_ITEM_REMOVED: (by, who) => `${by}从相册中移除了${who}的照片`,
     COMMENT_DELETED: (by, who) => `${by}删除了${who}的评论`,
     REPORT_DECIDED: (by) => `${by}处理了一条举报`,
   },
