@@ -2,6 +2,8 @@ package cli
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/fstest"
@@ -56,8 +58,17 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		}
 		tribes := &pb.ListTribesResponse{}
 		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Tribes.List", &pb.ListTribesRequest{}, tribes))
-		if len(tribes.Tribes) != len(script.Tribes) {
-			t.Errorf("ann has %d tribes, want %d", len(tribes.Tribes), len(script.Tribes))
+		if n := len(tribes.Tribes); n < 2 || n == len(script.Tribes) {
+			t.Errorf("ann has %d of %d tribes, want some, and others to find", n, len(script.Tribes))
+		}
+		var pages string
+		for _, tribe := range tribes.Tribes {
+			pages += s.nobody(t).asks("GET", fmt.Sprint("/t/", tribe.ConversationId), nil).want(t, 200, "og:image").text
+		}
+		for _, want := range []string{"Full, with a waiting list", "More dates follow", "Waiting for the fog to lift", "kayak"} {
+			if !strings.Contains(pages, want) {
+				t.Errorf("the public pages of ann's tribes lack %q", want)
+			}
 		}
 		if first := list.Dialogs[0]; first.Info.Name != script.Chats[0].Name || first.Settings.GetPinned() != 1 {
 			t.Errorf("the first dialog is %v, want that of the first file, pinned", first)

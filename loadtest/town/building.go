@@ -52,7 +52,10 @@ func (t *Town) build(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := together(t.Script.Tribes, func(c *Chat) error { return t.foundTribe(ctx, c) }); err != nil {
+	for _, c := range t.Script.Tribes {
+		t.tribes = append(t.tribes, &chat{Chat: c, seqs: make([]uint64, len(c.Lines))})
+	}
+	if err := together(t.tribes, func(c *chat) error { return t.foundTribe(ctx, c) }); err != nil {
 		return err
 	}
 	// The list of chats begins with the latest message, so the first chat is built last.

@@ -20,6 +20,8 @@ const everybody = "everybody"
 //	    pinned: ann                   the users who have pinned it; also muted, archived
 //	    place: yes                    anybody may join it, and it is on the map; a group hides its history
 //	    rule: Be kind.                of a tribe
+//	    tags: kayak, sea              of a tribe
+//	    cover: dawn                   of a tribe: a scene of painting.go
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //
@@ -33,7 +35,7 @@ const everybody = "everybody"
 //	    revoke: yes
 //	    photo: /art/dawn.svg          the text is its caption; "photo: painted" uploads a sunset
 //	    option: Saturday (ann chen)   makes the message a poll; the names are of voters
-//	    comment: chen Me too!         on a post in a tribe
+//	    comment: chen Me too!         on a post in a tribe; tribes.go has more for posts
 //
 // Messages below the line [unread] are unread for visitors. Messages below the line [later]
 // are not sent at the beginning, but gradually while a visitor is connected; there an empty
@@ -110,6 +112,10 @@ func (s *Script) arrange(c *Chat, l line) error {
 		c.About = value
 	case "rule":
 		c.Rules = append(c.Rules, value)
+	case "tags":
+		c.Tags = strings.Split(value, ", ")
+	case "cover":
+		c.Cover, err = value, requireScene(l, value)
 	case "place":
 		c.Place = value == "yes"
 	case "with":
@@ -227,7 +233,10 @@ func (s *Script) follow(c *Chat, to *Line, l line) (actors []string, err error) 
 		actors, err = s.ids(l, voters)
 		to.Options = append(to.Options, Option{Text: text, Voters: actors})
 	default:
-		if strings.ContainsFunc(key, unicode.IsLetter) {
+		switch word := strings.ContainsFunc(key, unicode.IsLetter); {
+		case word && c.Kind == "tribe":
+			return s.followPost(to, l, key, value)
+		case word:
 			return nil, l.errorf("a message has no %q, and it is not an emoji", key)
 		}
 		actors, err = s.ids(l, value)

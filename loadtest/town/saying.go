@@ -26,16 +26,21 @@ func (t *Town) say(ctx context.Context, c *chat) ([]deed, error) {
 	l := &c.Lines[i]
 	c.next++
 	var err error
-	if len(l.Options) > 0 {
-		poll := &pb.CreatePollRequest{ConversationId: c.id, RequestId: rand.Text(), Question: l.Text, Multiple: l.severalVotes()}
+	switch {
+	case len(l.Pictures) > 0:
+		c.seqs[i], err = t.makeAlbum(ctx, c, l)
+	case l.Meeting != nil:
+		c.seqs[i], err = t.announce(ctx, c, l)
+	case len(l.Options) > 0:
+		poll := &pb.CreatePollRequest{ConversationId: c.id, RequestId: rand.Text(), Question: l.Text, Multiple: l.severalVotes(), Readers: l.readers()}
 		for _, o := range l.Options {
 			poll.Options = append(poll.Options, o.Text)
 		}
 		made := &pb.CreatePollResponse{}
 		err = t.call(ctx, l.By, "Polls.Create", poll, made)
 		c.seqs[i] = made.Seq
-	} else {
-		req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: t.contentOf(ctx, l)}
+	default:
+		req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: t.contentOf(ctx, l), Readers: l.readers()}
 		if seq := c.lastOf(l.Reply, i); seq != 0 {
 			req.Reply = &pb.Reply{Seq: seq}
 		}
@@ -115,8 +120,8 @@ const photoWidth, photoHeight = 960, 640
 
 // contentOf returns the content of a message.
 func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
-	if l.Photo == painted {
-		media, err := t.upload(ctx, t.people[l.By])
+	if scenes[l.Photo] != nil {
+		media, err := t.upload(ctx, t.people[l.By], l.Photo)
 		if t.report(ctx, err); err != nil { // The server may take no files.
 			return textOf(l.Text)
 		}

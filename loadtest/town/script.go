@@ -44,6 +44,8 @@ type Chat struct {
 	About string
 	With  []string // user ids; the first one creates it
 	Rules []string // of a tribe
+	Tags  []string // of a tribe
+	Cover string   // of a tribe: a scene
 	Place bool     // it is open, and on the map
 
 	Pinned, Muted, Archived []string // by whom
@@ -73,7 +75,19 @@ type Line struct {
 	Photo     string // the address of a picture, or painted; Text is the caption
 	Options   []Option
 	Reactions []Reaction
-	Comments  []Line // on a post
+	Comments  []Line   // on a post
+	Public    bool     // a post is for everybody
+	Pictures  []Line   // make a post an album, with Text as its title; each has a scene as its Photo
+	Meeting   *Meeting // makes a post a gathering, with Text as its title
+}
+
+// A Meeting is a gathering that is to come.
+type Meeting struct {
+	Day            time.Weekday
+	Begins, Lasts  time.Duration // Begins is from midnight
+	Weeks, Seats   uint32        // 0: once, and no limit
+	About, Address string
+	Going          []string // in the order in which they answer
 }
 
 // An Option is one of the choices in a poll.

@@ -50,6 +50,7 @@ type Town struct {
 	rng    *rand.Rand
 	people map[string]*resident
 	chats  []*chat
+	tribes []*chat
 	square *chat
 	agenda agenda
 	heard  chan heard // messages of visitors

@@ -14,6 +14,7 @@ var small = map[string]string{
 	"topics.txt":     "photo 😍\nvoice 👍\nfile 👍\nfood 😋\n    pie\nquestion 🤔\nanything 👍\n",
 	"answers.txt":    "en\n    question: Perhaps.\n    anything: I see.\n",
 	"chats/all.txt":  "group: All\n    with: lev ann\n\nlev: Hello!\n    👋: ann\n",
+	"tribes/sea.txt": "tribe: Sea\n    with: lev ann\n    cover: dawn\n\nlev: Swim\n    when: Sunday 07:30 1h\n    seats: 2\n",
 	"chats/pair.txt": "direct: lev ann\n\nlev: Hi!\n[later]\nlev: Still there?\n",
 }
 
@@ -36,6 +37,9 @@ func TestErrorsInScriptsHaveTheirPlace(t *testing.T) {
 		{"chats/all.txt", "👋: ann", "wave: ann", "chats/all.txt:5: a message has no \"wave\""},
 		{"chats/all.txt", "👋: ann", "comment: ann Hi!", "chats/all.txt:5: a comment needs a post in a tribe"},
 		{"chats/all.txt", "with: lev ann", "with: ann lev", "one group must have everybody in it"},
+		{"tribes/sea.txt", "dawn", "dusk", "tribes/sea.txt:3: there is no scene"},
+		{"tribes/sea.txt", "Sunday", "Someday", "tribes/sea.txt:6: \"Someday 07:30 1h\" is not like"},
+		{"tribes/sea.txt", "when: Sunday 07:30 1h", "public: yes", "tribes/sea.txt:7: a post has no \"seats\""},
 		{"chats/pair.txt", "lev: Still", "ann: Still", "chats/pair.txt:5: ann is a visitor"},
 		{"chats/pair.txt", "Still there?", "Hi!", "chats/pair.txt:5: lev has already said this"},
 		{"chats/pair.txt", "lev: Hi!\n", "", "chats/pair.txt:1: there must be messages before"},

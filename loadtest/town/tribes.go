@@ -7,31 +7,103 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/geo"
 )
 
+// The tribes are at home by the harbour of Sai Kung, until the town moves to a visitor. Their gatherings stay there.
+var harbour = geo.Point{Lat: 22.381, Lng: 114.274}
+
+const (
+	harbourZone = "Asia/Hong_Kong"
+	// The resolutions of the home of a tribe, and of the area of a gathering.
+	homeResolution, areaResolution = 6, 8
+)
+
+// followPost reads a line that only a post can have below it, and returns the users who act:
+//
+//	public: yes
+//	picture: chen dawn The first light    makes the post an album: who adds which scene, and the caption
+//	when: Sunday 07:30 4h                 makes it a gathering, on the next such day
+//	about: We go round the island.        the rest is for gatherings, and follows "when"
+//	address: The slipway
+//	weeks: 8
+//	seats: 3
+//	going: chen lev tomas dana            who answers, in this order
+func (s *Script) followPost(to *Line, l line, key, value string) (actors []string, err error) {
+	switch m := to.Meeting; {
+	case key == "public":
+		to.Public = value == "yes"
+	case key == "picture":
+		by, rest, _ := strings.Cut(value, " ")
+		scene, caption, _ := strings.Cut(rest, " ")
+		to.Pictures = append(to.Pictures, Line{By: by, Photo: scene, Text: caption})
+		return []string{by}, requireScene(l, scene)
+	case key == "when":
+		to.Meeting, err = readWhen(l, value)
+	case m != nil && key == "about":
+		m.About = value
+	case m != nil && key == "address":
+		m.Address = value
+	case m != nil && key == "going":
+		m.Going, err = s.ids(l, value)
+		return m.Going, err
+	case m != nil && (key == "weeks" || key == "seats"):
+		if _, err := fmt.Sscan(value, map[string]*uint32{"weeks": &m.Weeks, "seats": &m.Seats}[key]); err != nil {
+			return nil, l.errorf("%q is not a number", value)
+		}
+	default:
+		err = l.errorf("a post has no %q, or needs \"when\" before it", key)
+	}
+	return nil, err
+}
+
+func readWhen(l line, value string) (*Meeting, error) {
+	var day, lasts string
+	var hour, minute time.Duration
+	_, err := fmt.Sscanf(value, "%s %d:%d %s", &day, &hour, &minute, &lasts)
+	length, unread := time.ParseDuration(lasts)
+	for weekday := range time.Saturday + 1 {
+		if weekday.String() == day && err == nil && unread == nil {
+			return &Meeting{Day: weekday, Begins: hour*time.Hour + minute*time.Minute, Lasts: length}, nil
+		}
+	}
+	return nil, l.errorf("%q is not like \"Sunday 07:30 4h\"", value)
+}
+
+func (l *Line) readers() *pb.Readers {
+	if l.Public {
+		return &pb.Readers{Kind: pb.Readers_PUBLIC}
+	}
+	return nil
+}
+
 // foundTribe founds a tribe with all its posts and comments, unless that was done before. Residents write nothing there later.
-func (t *Town) foundTribe(ctx context.Context, script *Chat) error {
-	founder, made := script.With[0], &pb.CreateTribeResponse{}
+func (t *Town) foundTribe(ctx context.Context, c *chat) error {
+	founder, made := c.With[0], &pb.CreateTribeResponse{}
 	err := t.call(ctx, founder, "Tribes.Create", &pb.CreateTribeRequest{
-		RequestId: fmt.Sprintf("town %x", sha256.Sum256([]byte(script.Name)))[:maxRequestID],
-		Name:      script.Name, Description: script.About, Rules: strings.Join(script.Rules, "\n"), Visibility: pb.Conversation_PUBLIC,
+		RequestId: fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID],
+		Name:      c.Name, Description: c.About, Rules: strings.Join(c.Rules, "\n"), Visibility: pb.Conversation_PUBLIC,
+		Tags: c.Tags, Home: geo.At(harbour, homeResolution).String(),
 	}, made)
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Name() == entity.Conflict.String() {
-		return nil // It was founded more than a day ago.
+		c.id, err = t.find(ctx, founder, c.Name) // It was founded more than a day ago.
+		return err
 	}
 	if err != nil {
 		return err
 	}
-	c := &chat{Chat: script, id: made.ConversationId, seqs: make([]uint64, len(script.Lines))}
+	c.id = made.ConversationId
 	there := &pb.ListPostsResponse{}
 	if err := t.call(ctx, founder, "Posts.List", &pb.ListPostsRequest{ConversationId: c.id, Limit: 1}, there); err != nil || len(there.Posts) > 0 {
 		return err
 	}
+	t.report(ctx, t.cover(ctx, c)) // The server may take no files.
 	if err := t.gather(ctx, c); err != nil {
 		return err
 	}
@@ -60,4 +132,72 @@ func (t *Town) comment(ctx context.Context, post *pb.OpenThreadRequest, comments
 		}
 	}
 	return nil
+}
+
+func (t *Town) cover(ctx context.Context, c *chat) error {
+	if c.Cover == "" {
+		return nil
+	}
+	media, err := t.upload(ctx, t.people[c.With[0]], c.Cover)
+	if err != nil {
+		return err
+	}
+	return t.call(ctx, c.With[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Cover: &media.Ref}, &pb.ChangeTribeResponse{})
+}
+
+func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) {
+	made := &pb.CreateAlbumResponse{}
+	req := &pb.CreateAlbumRequest{ConversationId: c.id, RequestId: rand.Text(), Title: l.Text, Shared: true, Readers: l.readers()}
+	if err := t.call(ctx, l.By, "Albums.Create", req, made); err != nil {
+		return 0, err
+	}
+	for _, p := range l.Pictures {
+		media, err := t.upload(ctx, t.people[p.By], p.Photo)
+		if t.report(ctx, err); err != nil { // The server may take no files.
+			break
+		}
+		item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: &pb.Image{Media: media, Caption: p.Text}}}
+		add := &pb.AddToAlbumRequest{ConversationId: c.id, RequestId: rand.Text(), Seq: made.Seq, Items: []*pb.Album_Item{item}}
+		if err := t.call(ctx, p.By, "Albums.Add", add, &pb.AddToAlbumResponse{}); err != nil {
+			return 0, err
+		}
+	}
+	return made.Seq, nil
+}
+
+// announce announces a gathering, and lets people answer for its first date.
+func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
+	zone, err := time.LoadLocation(harbourZone)
+	if err != nil {
+		return 0, err
+	}
+	const layout = "2006-01-02T15:04"
+	m, now, made := l.Meeting, t.Now().In(zone), &pb.CreateGatheringResponse{}
+	starts := time.Date(now.Year(), now.Month(), now.Day()+1+int(m.Day-now.Weekday()+6)%7, 0, 0, 0, 0, zone).Add(m.Begins)
+	req := &pb.CreateGatheringRequest{
+		ConversationId: c.id, RequestId: rand.Text(), Title: l.Text, Description: m.About, Readers: l.readers(), Seats: m.Seats, Address: m.Address,
+		Starts: starts.Format(layout), Ends: starts.Add(m.Lasts).Format(layout), Zone: harbourZone, Area: geo.At(harbour, areaResolution).String(),
+	}
+	if m.Weeks > 0 {
+		req.Repetition = &pb.Repetition{Every: pb.Repetition_WEEK, Times: m.Weeks}
+	}
+	err = t.call(ctx, l.By, "Gatherings.Create", req, made)
+	for _, user := range m.Going {
+		if err == nil {
+			answer := &pb.AnswerGatheringRequest{ConversationId: c.id, RequestId: rand.Text(), Seq: made.Seq, State: pb.Attendance_GOING}
+			err = t.call(ctx, user, "Gatherings.Answer", answer, &pb.AnswerGatheringResponse{})
+		}
+	}
+	return made.Seq, err
+}
+
+// moveTribes takes the tribes along with the town, so that visitors find them by their own area.
+func (t *Town) moveTribes(ctx context.Context) (err error) {
+	home := geo.At(*t.middle, homeResolution).String()
+	for _, c := range t.tribes {
+		if c.id != 0 {
+			err = errors.Join(err, t.ask(ctx, t.people[c.With[0]], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Home: &home}, &pb.ChangeTribeResponse{}))
+		}
+	}
+	return err
 }

@@ -74,7 +74,7 @@ func (t *Town) follow(ctx context.Context) error {
 		return nil
 	}
 	t.middle = far
-	var errs []error
+	errs := []error{t.moveTribes(ctx)}
 	for _, p := range t.residents() {
 		errs = append(errs, t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{}))
 	}
