@@ -7,7 +7,7 @@ import { story } from './story.mjs';
 const KB = 1000;
 
 for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', zh: 'Chinese' })) {
-  story(`the first visit loads at most 90 KB until chats are readable, every other screen 25 KB more, and nearby with its map 90 KB: in ${language}`, async (world) => {
+  story(`the first visit loads at most 90 KB until chats are readable, the feed 40 KB more, every other screen 25 KB, and nearby with its map 90 KB: in ${language}`, async (world) => {
     const ann = await world.person('Ann', { serviceWorkers: 'block', locale, permissions: ['geolocation'], geolocation: { latitude: 59.33, longitude: 18.07 } });
     const bob = await world.reader('Bob');
     const talk = await world.direct(ann, bob);
@@ -34,11 +34,11 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     assert.deepEqual(await ann.page.evaluate(() => globalThis.moved), [], 'something on the screen moved while it loaded');
 
     const first = new Set(loaded);
-    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${meeting}`, `t/${meeting}/events`, 't/favourites', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
+    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${meeting}`, `t/${meeting}/events`, 't/favourites', 't/discover', 't/recommended', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
       await open(ann.page, place);
       const more = [...await files(ann.page)].filter((file) => !loaded.has(file));
       const size = await sizeOf(more);
-      assert.ok(size <= 25 * KB, `${place} loads ${size} bytes: ${more}`);
+      assert.ok(size <= (place === 't' ? 40 : 25) * KB, `${place} loads ${size} bytes: ${more}`); // The feed brings the list of tribes, posts and events at once.
       for (const file of more) loaded.add(file);
     }
 
