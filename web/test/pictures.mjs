@@ -310,6 +310,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'tribes-events-calendar': ['#/t/events', (page) => page.locator('.stack .acts button').click()],
     'tribes-albums': [`#/t/${tribe}/albums`],
     'tribes-albums-new': [`#/t/${tribe}/albums`, async (page) => { await page.locator('.stack .acts .main').click(); await page.locator('dialog select').selectOption('PUBLIC'); }],
+    'tribes-albums-posts': [`#/t/${tribe}`, (page) => page.locator('.album .gallery [src^=blob]').first().waitFor()],
     'tribes-albums-one': [`#/t/${tribe}/${album}`, (page) => page.locator('.plea').waitFor()],
     'tribes-albums-viewer': [`#/t/${tribe}/${album}`, (page) => page.locator('.one-post .prints .tile').nth(1).click()],
     ...Object.fromEntries(Object.entries({ tribe, album: `${tribe}/${album}`, events: events.tribe, missing: 1 }).map(([name, path]) => [`web-${name}`, [`t/${path}`]])),

@@ -71,7 +71,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
   await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
   await world.pictured(ann, 'tribes-write');
   await button(ann, 'Publish').click();
-  await post(ann, 'Nineteen').getByText('visible to everyone').waitFor();
+  await post(ann, 'Nineteen').getByText('visible on the open web').waitFor();
 
   for (const [p, answer] of [[bob, 'Like a fish'], [cat, 'Well enough']]) {
     await goes(p, link);

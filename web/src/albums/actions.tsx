@@ -9,7 +9,7 @@ import { asItem, postWith } from '../files/send.ts';
 import type { Slide } from '../files/slides.ts';
 import { viewAmong } from '../files/viewer.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
-import { Rows, Switch } from '../look/rows.tsx';
+import { Switch } from '../look/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
 import { go } from '../route.ts';
 import { everyPage } from '../store/mine.ts';
@@ -40,7 +40,7 @@ function Form({ name, action, conversation, page, first, done }: { name: string;
     <Sheet title={name}>
       <form class="form scroll" onSubmit={submit}>
         <label class="field"><input autofocus maxLength={longestTitle} dir="auto" placeholder={say.title} aria-label={say.title} value={title} onInput={(e) => set({ title: e.currentTarget.value })} /></label>
-        {!page && <Rows><Switch name={say.shared} hint={say.sharedSays} on={shared} set={(on) => set({ shared: on })} /></Rows>}
+        {!page && <ul class="rows"><Switch name={say.shared} hint={say.sharedSays} on={shared} set={(on) => set({ shared: on })} /></ul>}
         {readers && <Audience conversation={conversation} page={page} readers={readers} set={(next) => set({ readers: next })} />}
         <footer class="ends"><button class="button main" disabled={!title.trim() || !complete(readers ?? {})}>{action}</button></footer>
       </form>

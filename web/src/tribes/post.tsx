@@ -137,7 +137,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
   const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (!inside && gatheringOf({ content })) return <div class="to-gather"><Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} /></div>;
-  if (isAlbum(content)) return <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} quiet />;
+  if (isAlbum(content)) return <div class="to-collect"><Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} /></div>;
   if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
   const host = hostOf(link?.url ?? '');
