@@ -836,6 +836,7 @@ type DeviceSignedOut struct {
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // Empty: all devices except `kept_device_id`.
 	KeptDeviceId  string                 `protobuf:"bytes,2,opt,name=kept_device_id,json=keptDeviceId,proto3" json:"kept_device_id,omitempty"` // The device that is still signed in, if `device_id` is empty.
 	Replaced      bool                   `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`                              // The user has too many devices, and a newer one has taken its place.
+	Willing       bool                   `protobuf:"varint,4,opt,name=willing,proto3" json:"willing,omitempty"`                                // The device has asked for it itself.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -887,6 +888,13 @@ func (x *DeviceSignedOut) GetKeptDeviceId() string {
 func (x *DeviceSignedOut) GetReplaced() bool {
 	if x != nil {
 		return x.Replaced
+	}
+	return false
+}
+
+func (x *DeviceSignedOut) GetWilling() bool {
+	if x != nil {
+		return x.Willing
 	}
 	return false
 }
@@ -1290,11 +1298,12 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\bQ\x10\x02\x18\x01\":\n" +
 	"\x0fDeviceForgotten\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\n" +
-	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"|\n" +
+	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"\x96\x01\n" +
 	"\x0fDeviceSignedOut\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12$\n" +
 	"\x0ekept_device_id\x18\x02 \x01(\tR\fkeptDeviceId\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\bR\breplaced:\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced\x12\x18\n" +
+	"\awilling\x18\x04 \x01(\bR\awilling:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
 	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xed\x02\n" +

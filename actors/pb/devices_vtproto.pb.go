@@ -288,6 +288,7 @@ func (m *DeviceSignedOut) CloneVT() *DeviceSignedOut {
 	r.DeviceId = m.DeviceId
 	r.KeptDeviceId = m.KeptDeviceId
 	r.Replaced = m.Replaced
+	r.Willing = m.Willing
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1105,6 +1106,16 @@ func (m *DeviceSignedOut) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Willing {
+		i--
+		if m.Willing {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.Replaced {
 		i--
 		if m.Replaced {
@@ -1712,6 +1723,9 @@ func (m *DeviceSignedOut) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Replaced {
+		n += 2
+	}
+	if m.Willing {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -3530,6 +3544,26 @@ func (m *DeviceSignedOut) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Replaced = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Willing", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Willing = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -187,7 +187,7 @@ func (x Gathering_Date_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Gathering_Date_Stage.Descriptor instead.
 func (Gathering_Date_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{51, 0, 0}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53, 0, 0}
 }
 
 // Repetition says how a gathering repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
@@ -354,7 +354,7 @@ type GatheringItem struct {
 	Zone           string                 `protobuf:"bytes,11,opt,name=zone,proto3" json:"zone,omitempty"`                         // Such as "Europe/Berlin".
 	Repetition     *Repetition            `protobuf:"bytes,12,opt,name=repetition,proto3" json:"repetition,omitempty"`
 	Cancelled      bool                   `protobuf:"varint,13,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
-	Area           string                 `protobuf:"bytes,14,opt,name=area,proto3" json:"area,omitempty"`       // An H3 cell of resolution 8, in hexadecimal digits; empty: none was given.
+	Area           string                 `protobuf:"bytes,14,opt,name=area,proto3" json:"area,omitempty"`       // An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader.
 	Address        string                 `protobuf:"bytes,15,opt,name=address,proto3" json:"address,omitempty"` // Only for the organiser, and for whoever has a seat on a date that is to come.
 	HasAddress     bool                   `protobuf:"varint,16,opt,name=has_address,json=hasAddress,proto3" json:"has_address,omitempty"`
 	Seats          uint32                 `protobuf:"varint,17,opt,name=seats,proto3" json:"seats,omitempty"`     // 0: there is no limit.
@@ -2348,7 +2348,7 @@ func (*TickGatheringResponse) Descriptor() ([]byte, []int) {
 type TellGatheredRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Dates         []uint32               `protobuf:"varint,2,rep,packed,name=dates,proto3" json:"dates,omitempty"` // Those that are still to be told; the first has begun.
+	Dates         []uint32               `protobuf:"varint,2,rep,packed,name=dates,proto3" json:"dates,omitempty"` // Those that are still to be told, the latest first.
 	Why           PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	State         uint32                 `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"` // With ticket: the last one who was told.
 	Ticket        uint64                 `protobuf:"varint,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
@@ -2537,6 +2537,86 @@ func (*AbandonGatheringResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{35}
 }
 
+type PartRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartRequest) Reset() {
+	*x = PartRequest{}
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartRequest) ProtoMessage() {}
+
+func (x *PartRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartRequest.ProtoReflect.Descriptor instead.
+func (*PartRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *PartRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type PartResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartResponse) Reset() {
+	*x = PartResponse{}
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartResponse) ProtoMessage() {}
+
+func (x *PartResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartResponse.ProtoReflect.Descriptor instead.
+func (*PartResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{37}
+}
+
 type DropGatheringsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -2547,7 +2627,7 @@ type DropGatheringsRequest struct {
 
 func (x *DropGatheringsRequest) Reset() {
 	*x = DropGatheringsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2639,7 @@ func (x *DropGatheringsRequest) String() string {
 func (*DropGatheringsRequest) ProtoMessage() {}
 
 func (x *DropGatheringsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2652,7 @@ func (x *DropGatheringsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropGatheringsRequest.ProtoReflect.Descriptor instead.
 func (*DropGatheringsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DropGatheringsRequest) GetFrom() uint64 {
@@ -2597,7 +2677,7 @@ type DropGatheringsResponse struct {
 
 func (x *DropGatheringsResponse) Reset() {
 	*x = DropGatheringsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2609,7 +2689,7 @@ func (x *DropGatheringsResponse) String() string {
 func (*DropGatheringsResponse) ProtoMessage() {}
 
 func (x *DropGatheringsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2622,7 +2702,7 @@ func (x *DropGatheringsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropGatheringsResponse.ProtoReflect.Descriptor instead.
 func (*DropGatheringsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{39}
 }
 
 type OpenCalendarRequest struct {
@@ -2635,7 +2715,7 @@ type OpenCalendarRequest struct {
 
 func (x *OpenCalendarRequest) Reset() {
 	*x = OpenCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2727,7 @@ func (x *OpenCalendarRequest) String() string {
 func (*OpenCalendarRequest) ProtoMessage() {}
 
 func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2740,7 @@ func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarRequest.ProtoReflect.Descriptor instead.
 func (*OpenCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OpenCalendarRequest) GetRequestId() string {
@@ -2685,7 +2765,7 @@ type OpenCalendarResponse struct {
 
 func (x *OpenCalendarResponse) Reset() {
 	*x = OpenCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2777,7 @@ func (x *OpenCalendarResponse) String() string {
 func (*OpenCalendarResponse) ProtoMessage() {}
 
 func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2790,7 @@ func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarResponse.ProtoReflect.Descriptor instead.
 func (*OpenCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{41}
 }
 
 type ListCalendarsRequest struct {
@@ -2721,7 +2801,7 @@ type ListCalendarsRequest struct {
 
 func (x *ListCalendarsRequest) Reset() {
 	*x = ListCalendarsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2813,7 @@ func (x *ListCalendarsRequest) String() string {
 func (*ListCalendarsRequest) ProtoMessage() {}
 
 func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2826,7 @@ func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsRequest.ProtoReflect.Descriptor instead.
 func (*ListCalendarsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{42}
 }
 
 type ListCalendarsResponse struct {
@@ -2758,7 +2838,7 @@ type ListCalendarsResponse struct {
 
 func (x *ListCalendarsResponse) Reset() {
 	*x = ListCalendarsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2770,7 +2850,7 @@ func (x *ListCalendarsResponse) String() string {
 func (*ListCalendarsResponse) ProtoMessage() {}
 
 func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2783,7 +2863,7 @@ func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsResponse.ProtoReflect.Descriptor instead.
 func (*ListCalendarsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListCalendarsResponse) GetCalendars() []*CalendarItem {
@@ -2804,7 +2884,7 @@ type CalendarItem struct {
 
 func (x *CalendarItem) Reset() {
 	*x = CalendarItem{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2896,7 @@ func (x *CalendarItem) String() string {
 func (*CalendarItem) ProtoMessage() {}
 
 func (x *CalendarItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2909,7 @@ func (x *CalendarItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarItem.ProtoReflect.Descriptor instead.
 func (*CalendarItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CalendarItem) GetTribeId() uint64 {
@@ -2863,7 +2943,7 @@ type CloseCalendarRequest struct {
 
 func (x *CloseCalendarRequest) Reset() {
 	*x = CloseCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2955,7 @@ func (x *CloseCalendarRequest) String() string {
 func (*CloseCalendarRequest) ProtoMessage() {}
 
 func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2968,7 @@ func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarRequest.ProtoReflect.Descriptor instead.
 func (*CloseCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CloseCalendarRequest) GetRequestId() string {
@@ -2913,7 +2993,7 @@ type CloseCalendarResponse struct {
 
 func (x *CloseCalendarResponse) Reset() {
 	*x = CloseCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3005,7 @@ func (x *CloseCalendarResponse) String() string {
 func (*CloseCalendarResponse) ProtoMessage() {}
 
 func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3018,7 @@ func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarResponse.ProtoReflect.Descriptor instead.
 func (*CloseCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{46}
 }
 
 type CalendarOwnerRequest struct {
@@ -2952,7 +3032,7 @@ type CalendarOwnerRequest struct {
 
 func (x *CalendarOwnerRequest) Reset() {
 	*x = CalendarOwnerRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3044,7 @@ func (x *CalendarOwnerRequest) String() string {
 func (*CalendarOwnerRequest) ProtoMessage() {}
 
 func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3057,7 @@ func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerRequest.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CalendarOwnerRequest) GetUser() uint64 {
@@ -3010,7 +3090,7 @@ type CalendarOwnerResponse struct {
 
 func (x *CalendarOwnerResponse) Reset() {
 	*x = CalendarOwnerResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3102,7 @@ func (x *CalendarOwnerResponse) String() string {
 func (*CalendarOwnerResponse) ProtoMessage() {}
 
 func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3115,7 @@ func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerResponse.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CalendarOwnerResponse) GetUserId() string {
@@ -3055,7 +3135,7 @@ type ReadCalendarRequest struct {
 
 func (x *ReadCalendarRequest) Reset() {
 	*x = ReadCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3147,7 @@ func (x *ReadCalendarRequest) String() string {
 func (*ReadCalendarRequest) ProtoMessage() {}
 
 func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3160,7 @@ func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarRequest.ProtoReflect.Descriptor instead.
 func (*ReadCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReadCalendarRequest) GetTribeId() uint64 {
@@ -3106,7 +3186,7 @@ type ReadCalendarResponse struct {
 
 func (x *ReadCalendarResponse) Reset() {
 	*x = ReadCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3198,7 @@ func (x *ReadCalendarResponse) String() string {
 func (*ReadCalendarResponse) ProtoMessage() {}
 
 func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3211,7 @@ func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarResponse.ProtoReflect.Descriptor instead.
 func (*ReadCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReadCalendarResponse) GetCalendar() string {
@@ -3151,7 +3231,7 @@ type GatheringChanged struct {
 
 func (x *GatheringChanged) Reset() {
 	*x = GatheringChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3243,7 @@ func (x *GatheringChanged) String() string {
 func (*GatheringChanged) ProtoMessage() {}
 
 func (x *GatheringChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3256,7 @@ func (x *GatheringChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatheringChanged.ProtoReflect.Descriptor instead.
 func (*GatheringChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GatheringChanged) GetSeq() uint64 {
@@ -3196,7 +3276,7 @@ type AttendanceChanged struct {
 
 func (x *AttendanceChanged) Reset() {
 	*x = AttendanceChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3288,7 @@ func (x *AttendanceChanged) String() string {
 func (*AttendanceChanged) ProtoMessage() {}
 
 func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3301,7 @@ func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttendanceChanged.ProtoReflect.Descriptor instead.
 func (*AttendanceChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AttendanceChanged) GetSeq() uint64 {
@@ -3250,7 +3330,7 @@ type Gathering struct {
 
 func (x *Gathering) Reset() {
 	*x = Gathering{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3342,7 @@ func (x *Gathering) String() string {
 func (*Gathering) ProtoMessage() {}
 
 func (x *Gathering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3355,7 @@ func (x *Gathering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gathering.ProtoReflect.Descriptor instead.
 func (*Gathering) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Gathering) GetOrganiser() uint32 {
@@ -3358,7 +3438,7 @@ type GatheringAddress struct {
 
 func (x *GatheringAddress) Reset() {
 	*x = GatheringAddress{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3450,7 @@ func (x *GatheringAddress) String() string {
 func (*GatheringAddress) ProtoMessage() {}
 
 func (x *GatheringAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3463,7 @@ func (x *GatheringAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatheringAddress.ProtoReflect.Descriptor instead.
 func (*GatheringAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GatheringAddress) GetAddress() string {
@@ -3404,7 +3484,7 @@ type OpenGathering struct {
 
 func (x *OpenGathering) Reset() {
 	*x = OpenGathering{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3416,7 +3496,7 @@ func (x *OpenGathering) String() string {
 func (*OpenGathering) ProtoMessage() {}
 
 func (x *OpenGathering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3509,7 @@ func (x *OpenGathering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGathering.ProtoReflect.Descriptor instead.
 func (*OpenGathering) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OpenGathering) GetOrganiser() uint32 {
@@ -3460,7 +3540,7 @@ type GatheringTally struct {
 
 func (x *GatheringTally) Reset() {
 	*x = GatheringTally{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3472,7 +3552,7 @@ func (x *GatheringTally) String() string {
 func (*GatheringTally) ProtoMessage() {}
 
 func (x *GatheringTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,7 +3565,7 @@ func (x *GatheringTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatheringTally.ProtoReflect.Descriptor instead.
 func (*GatheringTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GatheringTally) GetGoing() uint32 {
@@ -3537,7 +3617,7 @@ type GatheringAnswer struct {
 
 func (x *GatheringAnswer) Reset() {
 	*x = GatheringAnswer{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3549,7 +3629,7 @@ func (x *GatheringAnswer) String() string {
 func (*GatheringAnswer) ProtoMessage() {}
 
 func (x *GatheringAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3562,7 +3642,7 @@ func (x *GatheringAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatheringAnswer.ProtoReflect.Descriptor instead.
 func (*GatheringAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GatheringAnswer) GetState() Attendance_State {
@@ -3610,7 +3690,7 @@ type GatheringTicket struct {
 
 func (x *GatheringTicket) Reset() {
 	*x = GatheringTicket{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3702,7 @@ func (x *GatheringTicket) String() string {
 func (*GatheringTicket) ProtoMessage() {}
 
 func (x *GatheringTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3715,7 @@ func (x *GatheringTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatheringTicket.ProtoReflect.Descriptor instead.
 func (*GatheringTicket) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GatheringTicket) GetMember() uint32 {
@@ -3656,7 +3736,7 @@ type Calendar struct {
 
 func (x *Calendar) Reset() {
 	*x = Calendar{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3748,7 @@ func (x *Calendar) String() string {
 func (*Calendar) ProtoMessage() {}
 
 func (x *Calendar) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3761,7 @@ func (x *Calendar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calendar.ProtoReflect.Descriptor instead.
 func (*Calendar) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Calendar) GetAt() int64 {
@@ -3707,7 +3787,7 @@ type CalendarsChanged struct {
 
 func (x *CalendarsChanged) Reset() {
 	*x = CalendarsChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3719,7 +3799,7 @@ func (x *CalendarsChanged) String() string {
 func (*CalendarsChanged) ProtoMessage() {}
 
 func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3732,7 +3812,7 @@ func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarsChanged.ProtoReflect.Descriptor instead.
 func (*CalendarsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{60}
 }
 
 type Gathering_Date struct {
@@ -3747,7 +3827,7 @@ type Gathering_Date struct {
 
 func (x *Gathering_Date) Reset() {
 	*x = Gathering_Date{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3759,7 +3839,7 @@ func (x *Gathering_Date) String() string {
 func (*Gathering_Date) ProtoMessage() {}
 
 func (x *Gathering_Date) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
+	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +3852,7 @@ func (x *Gathering_Date) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gathering_Date.ProtoReflect.Descriptor instead.
 func (*Gathering_Date) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{51, 0}
+	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53, 0}
 }
 
 func (x *Gathering_Date) GetStartsAt() int64 {
@@ -4015,7 +4095,10 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x14TellGatheredResponse\"+\n" +
 	"\x17AbandonGatheringRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x1a\n" +
-	"\x18AbandonGatheringResponse\"E\n" +
+	"\x18AbandonGatheringResponse\"!\n" +
+	"\vPartRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x0e\n" +
+	"\fPartResponse\"E\n" +
 	"\x15DropGatheringsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
@@ -4103,7 +4186,7 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:V\x9a\xb5\x18R\b\xbe\x03\x1a2to show their gatherings in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
-	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\x86\r\n" +
+	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xc9\r\n" +
 	"\n" +
 	"Gatherings\x12f\n" +
 	"\x06Create\x12\x1f.kith.v1.CreateGatheringRequest\x1a .kith.v1.CreateGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
@@ -4121,7 +4204,8 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x04Seen\x12\x1f.kith.v1.SeenAtGatheringRequest\x1a .kith.v1.SeenAtGatheringResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x04Tick\x12\x1d.kith.v1.TickGatheringRequest\x1a\x1e.kith.v1.TickGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12\\\n" +
-	"\aAbandon\x12 .kith.v1.AbandonGatheringRequest\x1a!.kith.v1.AbandonGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\aAbandon\x12 .kith.v1.AbandonGatheringRequest\x1a!.kith.v1.AbandonGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12A\n" +
+	"\x04Part\x12\x14.kith.v1.PartRequest\x1a\x15.kith.v1.PartResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\bDropPage\x12\x1e.kith.v1.DropGatheringsRequest\x1a\x1f.kith.v1.DropGatheringsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +
 	"\tCalendars\x12O\n" +
 	"\x04Open\x12\x1c.kith.v1.OpenCalendarRequest\x1a\x1d.kith.v1.OpenCalendarResponse\"\n" +
@@ -4144,7 +4228,7 @@ func file_actors_feature_gatherings_gatherings_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_gatherings_gatherings_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_gatherings_gatherings_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_actors_feature_gatherings_gatherings_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_actors_feature_gatherings_gatherings_proto_goTypes = []any{
 	(Repetition_Every)(0),             // 0: kith.v1.Repetition.Every
 	(Attendance_State)(0),             // 1: kith.v1.Attendance.State
@@ -4185,32 +4269,34 @@ var file_actors_feature_gatherings_gatherings_proto_goTypes = []any{
 	(*TellGatheredResponse)(nil),      // 36: kith.v1.TellGatheredResponse
 	(*AbandonGatheringRequest)(nil),   // 37: kith.v1.AbandonGatheringRequest
 	(*AbandonGatheringResponse)(nil),  // 38: kith.v1.AbandonGatheringResponse
-	(*DropGatheringsRequest)(nil),     // 39: kith.v1.DropGatheringsRequest
-	(*DropGatheringsResponse)(nil),    // 40: kith.v1.DropGatheringsResponse
-	(*OpenCalendarRequest)(nil),       // 41: kith.v1.OpenCalendarRequest
-	(*OpenCalendarResponse)(nil),      // 42: kith.v1.OpenCalendarResponse
-	(*ListCalendarsRequest)(nil),      // 43: kith.v1.ListCalendarsRequest
-	(*ListCalendarsResponse)(nil),     // 44: kith.v1.ListCalendarsResponse
-	(*CalendarItem)(nil),              // 45: kith.v1.CalendarItem
-	(*CloseCalendarRequest)(nil),      // 46: kith.v1.CloseCalendarRequest
-	(*CloseCalendarResponse)(nil),     // 47: kith.v1.CloseCalendarResponse
-	(*CalendarOwnerRequest)(nil),      // 48: kith.v1.CalendarOwnerRequest
-	(*CalendarOwnerResponse)(nil),     // 49: kith.v1.CalendarOwnerResponse
-	(*ReadCalendarRequest)(nil),       // 50: kith.v1.ReadCalendarRequest
-	(*ReadCalendarResponse)(nil),      // 51: kith.v1.ReadCalendarResponse
-	(*GatheringChanged)(nil),          // 52: kith.v1.GatheringChanged
-	(*AttendanceChanged)(nil),         // 53: kith.v1.AttendanceChanged
-	(*Gathering)(nil),                 // 54: kith.v1.Gathering
-	(*GatheringAddress)(nil),          // 55: kith.v1.GatheringAddress
-	(*OpenGathering)(nil),             // 56: kith.v1.OpenGathering
-	(*GatheringTally)(nil),            // 57: kith.v1.GatheringTally
-	(*GatheringAnswer)(nil),           // 58: kith.v1.GatheringAnswer
-	(*GatheringTicket)(nil),           // 59: kith.v1.GatheringTicket
-	(*Calendar)(nil),                  // 60: kith.v1.Calendar
-	(*CalendarsChanged)(nil),          // 61: kith.v1.CalendarsChanged
-	(*Gathering_Date)(nil),            // 62: kith.v1.Gathering.Date
-	(*Readers)(nil),                   // 63: kith.v1.Readers
-	(PostNotice_Why)(0),               // 64: kith.v1.PostNotice.Why
+	(*PartRequest)(nil),               // 39: kith.v1.PartRequest
+	(*PartResponse)(nil),              // 40: kith.v1.PartResponse
+	(*DropGatheringsRequest)(nil),     // 41: kith.v1.DropGatheringsRequest
+	(*DropGatheringsResponse)(nil),    // 42: kith.v1.DropGatheringsResponse
+	(*OpenCalendarRequest)(nil),       // 43: kith.v1.OpenCalendarRequest
+	(*OpenCalendarResponse)(nil),      // 44: kith.v1.OpenCalendarResponse
+	(*ListCalendarsRequest)(nil),      // 45: kith.v1.ListCalendarsRequest
+	(*ListCalendarsResponse)(nil),     // 46: kith.v1.ListCalendarsResponse
+	(*CalendarItem)(nil),              // 47: kith.v1.CalendarItem
+	(*CloseCalendarRequest)(nil),      // 48: kith.v1.CloseCalendarRequest
+	(*CloseCalendarResponse)(nil),     // 49: kith.v1.CloseCalendarResponse
+	(*CalendarOwnerRequest)(nil),      // 50: kith.v1.CalendarOwnerRequest
+	(*CalendarOwnerResponse)(nil),     // 51: kith.v1.CalendarOwnerResponse
+	(*ReadCalendarRequest)(nil),       // 52: kith.v1.ReadCalendarRequest
+	(*ReadCalendarResponse)(nil),      // 53: kith.v1.ReadCalendarResponse
+	(*GatheringChanged)(nil),          // 54: kith.v1.GatheringChanged
+	(*AttendanceChanged)(nil),         // 55: kith.v1.AttendanceChanged
+	(*Gathering)(nil),                 // 56: kith.v1.Gathering
+	(*GatheringAddress)(nil),          // 57: kith.v1.GatheringAddress
+	(*OpenGathering)(nil),             // 58: kith.v1.OpenGathering
+	(*GatheringTally)(nil),            // 59: kith.v1.GatheringTally
+	(*GatheringAnswer)(nil),           // 60: kith.v1.GatheringAnswer
+	(*GatheringTicket)(nil),           // 61: kith.v1.GatheringTicket
+	(*Calendar)(nil),                  // 62: kith.v1.Calendar
+	(*CalendarsChanged)(nil),          // 63: kith.v1.CalendarsChanged
+	(*Gathering_Date)(nil),            // 64: kith.v1.Gathering.Date
+	(*Readers)(nil),                   // 65: kith.v1.Readers
+	(PostNotice_Why)(0),               // 66: kith.v1.PostNotice.Why
 }
 var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Repetition.every:type_name -> kith.v1.Repetition.Every
@@ -4218,7 +4304,7 @@ var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
 	3,  // 2: kith.v1.GatheringItem.repetition:type_name -> kith.v1.Repetition
 	4,  // 3: kith.v1.GatheringItem.mine:type_name -> kith.v1.Attendance
 	3,  // 4: kith.v1.CreateGatheringRequest.repetition:type_name -> kith.v1.Repetition
-	63, // 5: kith.v1.CreateGatheringRequest.readers:type_name -> kith.v1.Readers
+	65, // 5: kith.v1.CreateGatheringRequest.readers:type_name -> kith.v1.Readers
 	5,  // 6: kith.v1.GetGatheringResponse.gathering:type_name -> kith.v1.GatheringItem
 	5,  // 7: kith.v1.ListGatheringsResponse.gatherings:type_name -> kith.v1.GatheringItem
 	5,  // 8: kith.v1.MyGatheringsResponse.gatherings:type_name -> kith.v1.GatheringItem
@@ -4226,9 +4312,9 @@ var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
 	4,  // 10: kith.v1.AnswerGatheringResponse.mine:type_name -> kith.v1.Attendance
 	1,  // 11: kith.v1.GatheringPeopleRequest.state:type_name -> kith.v1.Attendance.State
 	24, // 12: kith.v1.GatheringPeopleResponse.people:type_name -> kith.v1.Attendee
-	64, // 13: kith.v1.TellGatheredRequest.why:type_name -> kith.v1.PostNotice.Why
-	45, // 14: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
-	62, // 15: kith.v1.Gathering.dates:type_name -> kith.v1.Gathering.Date
+	66, // 13: kith.v1.TellGatheredRequest.why:type_name -> kith.v1.PostNotice.Why
+	47, // 14: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
+	64, // 15: kith.v1.Gathering.dates:type_name -> kith.v1.Gathering.Date
 	3,  // 16: kith.v1.Gathering.repetition:type_name -> kith.v1.Repetition
 	1,  // 17: kith.v1.GatheringAnswer.state:type_name -> kith.v1.Attendance.State
 	2,  // 18: kith.v1.Gathering.Date.stage:type_name -> kith.v1.Gathering.Date.Stage
@@ -4248,36 +4334,38 @@ var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
 	33, // 32: kith.v1.Gatherings.Tick:input_type -> kith.v1.TickGatheringRequest
 	35, // 33: kith.v1.Gatherings.TellPage:input_type -> kith.v1.TellGatheredRequest
 	37, // 34: kith.v1.Gatherings.Abandon:input_type -> kith.v1.AbandonGatheringRequest
-	39, // 35: kith.v1.Gatherings.DropPage:input_type -> kith.v1.DropGatheringsRequest
-	41, // 36: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
-	43, // 37: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
-	46, // 38: kith.v1.Calendars.Close:input_type -> kith.v1.CloseCalendarRequest
-	48, // 39: kith.v1.Calendars.Owner:input_type -> kith.v1.CalendarOwnerRequest
-	50, // 40: kith.v1.Calendars.Read:input_type -> kith.v1.ReadCalendarRequest
-	7,  // 41: kith.v1.Gatherings.Create:output_type -> kith.v1.CreateGatheringResponse
-	9,  // 42: kith.v1.Gatherings.Get:output_type -> kith.v1.GetGatheringResponse
-	11, // 43: kith.v1.Gatherings.List:output_type -> kith.v1.ListGatheringsResponse
-	13, // 44: kith.v1.Gatherings.Mine:output_type -> kith.v1.MyGatheringsResponse
-	15, // 45: kith.v1.Gatherings.Change:output_type -> kith.v1.ChangeGatheringResponse
-	17, // 46: kith.v1.Gatherings.Move:output_type -> kith.v1.MoveGatheringResponse
-	19, // 47: kith.v1.Gatherings.Cancel:output_type -> kith.v1.CancelGatheringResponse
-	21, // 48: kith.v1.Gatherings.Answer:output_type -> kith.v1.AnswerGatheringResponse
-	23, // 49: kith.v1.Gatherings.People:output_type -> kith.v1.GatheringPeopleResponse
-	26, // 50: kith.v1.Gatherings.TurnAway:output_type -> kith.v1.TurnAwayResponse
-	28, // 51: kith.v1.Gatherings.CheckIn:output_type -> kith.v1.CheckInResponse
-	30, // 52: kith.v1.Gatherings.Download:output_type -> kith.v1.DownloadGatheringResponse
-	32, // 53: kith.v1.Gatherings.Seen:output_type -> kith.v1.SeenAtGatheringResponse
-	34, // 54: kith.v1.Gatherings.Tick:output_type -> kith.v1.TickGatheringResponse
-	36, // 55: kith.v1.Gatherings.TellPage:output_type -> kith.v1.TellGatheredResponse
-	38, // 56: kith.v1.Gatherings.Abandon:output_type -> kith.v1.AbandonGatheringResponse
-	40, // 57: kith.v1.Gatherings.DropPage:output_type -> kith.v1.DropGatheringsResponse
-	42, // 58: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
-	44, // 59: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse
-	47, // 60: kith.v1.Calendars.Close:output_type -> kith.v1.CloseCalendarResponse
-	49, // 61: kith.v1.Calendars.Owner:output_type -> kith.v1.CalendarOwnerResponse
-	51, // 62: kith.v1.Calendars.Read:output_type -> kith.v1.ReadCalendarResponse
-	41, // [41:63] is the sub-list for method output_type
-	19, // [19:41] is the sub-list for method input_type
+	39, // 35: kith.v1.Gatherings.Part:input_type -> kith.v1.PartRequest
+	41, // 36: kith.v1.Gatherings.DropPage:input_type -> kith.v1.DropGatheringsRequest
+	43, // 37: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
+	45, // 38: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
+	48, // 39: kith.v1.Calendars.Close:input_type -> kith.v1.CloseCalendarRequest
+	50, // 40: kith.v1.Calendars.Owner:input_type -> kith.v1.CalendarOwnerRequest
+	52, // 41: kith.v1.Calendars.Read:input_type -> kith.v1.ReadCalendarRequest
+	7,  // 42: kith.v1.Gatherings.Create:output_type -> kith.v1.CreateGatheringResponse
+	9,  // 43: kith.v1.Gatherings.Get:output_type -> kith.v1.GetGatheringResponse
+	11, // 44: kith.v1.Gatherings.List:output_type -> kith.v1.ListGatheringsResponse
+	13, // 45: kith.v1.Gatherings.Mine:output_type -> kith.v1.MyGatheringsResponse
+	15, // 46: kith.v1.Gatherings.Change:output_type -> kith.v1.ChangeGatheringResponse
+	17, // 47: kith.v1.Gatherings.Move:output_type -> kith.v1.MoveGatheringResponse
+	19, // 48: kith.v1.Gatherings.Cancel:output_type -> kith.v1.CancelGatheringResponse
+	21, // 49: kith.v1.Gatherings.Answer:output_type -> kith.v1.AnswerGatheringResponse
+	23, // 50: kith.v1.Gatherings.People:output_type -> kith.v1.GatheringPeopleResponse
+	26, // 51: kith.v1.Gatherings.TurnAway:output_type -> kith.v1.TurnAwayResponse
+	28, // 52: kith.v1.Gatherings.CheckIn:output_type -> kith.v1.CheckInResponse
+	30, // 53: kith.v1.Gatherings.Download:output_type -> kith.v1.DownloadGatheringResponse
+	32, // 54: kith.v1.Gatherings.Seen:output_type -> kith.v1.SeenAtGatheringResponse
+	34, // 55: kith.v1.Gatherings.Tick:output_type -> kith.v1.TickGatheringResponse
+	36, // 56: kith.v1.Gatherings.TellPage:output_type -> kith.v1.TellGatheredResponse
+	38, // 57: kith.v1.Gatherings.Abandon:output_type -> kith.v1.AbandonGatheringResponse
+	40, // 58: kith.v1.Gatherings.Part:output_type -> kith.v1.PartResponse
+	42, // 59: kith.v1.Gatherings.DropPage:output_type -> kith.v1.DropGatheringsResponse
+	44, // 60: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
+	46, // 61: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse
+	49, // 62: kith.v1.Calendars.Close:output_type -> kith.v1.CloseCalendarResponse
+	51, // 63: kith.v1.Calendars.Owner:output_type -> kith.v1.CalendarOwnerResponse
+	53, // 64: kith.v1.Calendars.Read:output_type -> kith.v1.ReadCalendarResponse
+	42, // [42:65] is the sub-list for method output_type
+	19, // [19:42] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -4298,7 +4386,7 @@ func file_actors_feature_gatherings_gatherings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_gatherings_gatherings_proto_rawDesc), len(file_actors_feature_gatherings_gatherings_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -32,9 +32,10 @@ type gathering struct {
 
 // A comer is somebody who has a seat, or waits for one.
 type comer struct {
-	user   string
-	guests uint32
-	waits  bool
+	user    string
+	guests  uint32
+	waits   bool
+	wasShut bool // for a while they could not read the gathering
 }
 
 // gathered returns a function that learns from a Step and checks it. It runs after those for the events.
@@ -105,7 +106,7 @@ func (g *gathering) answered(date uint32, user string, req *pb.AnswerGatheringRe
 	case own != nil:
 		own.guests = req.Guests
 	default:
-		g.lists[date] = append(g.lists[date], &comer{user, req.Guests, len(g.waiting(date)) > 0 || !g.fits(date, 1+req.Guests)})
+		g.lists[date] = append(g.lists[date], &comer{user: user, guests: req.Guests, waits: len(g.waiting(date)) > 0 || !g.fits(date, 1+req.Guests)})
 	}
 }
 
@@ -117,15 +118,31 @@ func (t *talk) dated(writes []entity.Write, now time.Time) {
 			if g := t.forum.gatherings[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
 				g.dates = row.Dates
 			}
+		} else if table == "GatheringAnswer" && w.End == nil && w.Val == nil {
+			t.dropped(w.Key)
 		}
 	}
 	maps.DeleteFunc(t.forum.gatherings, func(seq uint64, _ *gathering) bool { return !t.stands(seq) })
-	for _, g := range t.forum.gatherings {
+	for seq, g := range t.forum.gatherings {
 		for i, d := range g.dates {
 			date := uint32(i + 1)
 			g.over[date] = g.over[date] || d.EndsAt <= now.UnixMilli()
 			g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return !t.present(c.user) })
+			for _, c := range g.lists[date] {
+				c.wasShut = c.wasShut || !t.reads(c.user, seq)
+			}
 		}
+	}
+}
+
+// dropped learns that an answer was deleted. Somebody who may not read a gathering any more can lose theirs at any time.
+func (t *talk) dropped(row []byte) {
+	const keyBytes = 4 + 8 + 4
+	key, _ := pb.GatheringAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
+	if g := t.forum.gatherings[key.Seq]; g != nil {
+		g.lists[key.Date] = slices.DeleteFunc(g.lists[key.Date], func(c *comer) bool {
+			return t.numbers[c.user] == key.Member && (c.wasShut || !t.reads(c.user, key.Seq))
+		})
 	}
 }
 

@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -16,6 +18,17 @@ var (
 
 // PostNotices has the posts at which somebody has answered or mentioned the user. Only the feature comments writes them.
 var PostNotices = entity.TableBy[pb.PostNoticeKey]()
+
+// NoticeKey returns the key of a notice. Each date of a gathering has its own, beside that of the comments: it is in the bits that no seq uses.
+func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
+	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | uint64(n.Date)<<entity.NumberBits}
+}
+
+// UnreadNotices returns the unread notices about a post, the latest first.
+func UnreadNotices(v entity.Viewer, conversation, seq uint64) []*pb.PostNotice {
+	all := LatestFirst(PostNotices.Scan(v, pb.PostNoticeByConversation(conversation)))
+	return slices.DeleteFunc(all, func(n *pb.PostNotice) bool { return !n.Unread || n.Seq != seq })
+}
 
 // follows yields the conversations that the user is in.
 func follows(v *entity.View, yield func(entity.Follow) bool) {

@@ -14,15 +14,12 @@ import (
 	"kith/gateway/limit"
 )
 
-var (
-	// calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just
-	// answered may press "refresh" a few times. A program that is refused keeps what it has.
-	calendarRate = limit.Rate{Each: 30 * time.Second, Burst: 20}
-	// wrongCalendarRate is for all paths that lead to no calendar, from one address. A provider may still ask for many that have ended.
-	wrongCalendarRate = limit.Per(600, time.Minute)
-)
+// calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just
+// answered may press "refresh" a few times. A program that is refused keeps what it has. Wrong paths are not counted: each costs
+// one row, and they would shut out everybody whose calendar the same provider keeps.
+var calendarRate = limit.Rate{Each: 30 * time.Second, Burst: 20}
 
-// A subscriber is a program that asks for a calendar. Without one, it stands for all wrong paths from its address.
+// A subscriber is a program that asks for a calendar.
 type subscriber struct {
 	from     netip.Prefix
 	calendar entity.CalendarAddress
@@ -57,10 +54,6 @@ func (d *Door) addCalendars(hasClient bool) {
 
 // calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
 func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address entity.CalendarAddress, owner entity.Caller, p *problem) {
-	who := subscriber{from: limit.AddressOf(d.client(x))}
-	if wait := buckets.Take(who, wrongCalendarRate, d.now()); wait > 0 {
-		return address, owner, later(wait, "this address has asked for too many calendars that do not exist")
-	}
 	address, ok := entity.ParseCalendarPath(entity.CalendarPath + x.last())
 	owner.Tenant = address.Owner.Tenant
 	reply, p := proto.Message(nil), refusal(entity.NoCalendar())
@@ -70,8 +63,7 @@ func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (addre
 	if p != nil {
 		return address, owner, p
 	}
-	buckets.Return(who, wrongCalendarRate)
-	if wait := buckets.Take(subscriber{who.from, address}, calendarRate, d.now()); wait > 0 {
+	if wait := buckets.Take(subscriber{limit.AddressOf(d.client(x)), address}, calendarRate, d.now()); wait > 0 {
 		return address, owner, later(wait, "this calendar is asked for too often; once an hour is enough")
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID

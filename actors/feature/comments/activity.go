@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-// Comments count as unread for nobody. Those whom one concerns get a notice instead: one row for each post.
+// Comments count as unread for nobody. Those whom one concerns get a notice instead: one row for each post, and for each date of a gathering.
 
 var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
@@ -85,17 +85,16 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	if account, _ := user.Accounts.Get(tx); account.GetUserId() != req.UserId || personal && user.HasBlocked(tx, tx.Caller()) {
 		return &pb.NotifyOfPostResponse{}, nil
 	}
-	key := pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}
 	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why, At: tx.Now().UnixMilli(), Unread: true}
-	old, _ := user.PostNotices.Get(tx, key)
+	old, _ := user.PostNotices.Get(tx, user.NoticeKey(row))
 	switch {
-	case !old.GetUnread() || row.Date != 0:
-	case old.Date != 0: // That a gathering was called off says more than any comment,
+	case !old.GetUnread():
+	case row.Date == 0:
+		row.Why = max(row.Why, old.Why) // A mention says more than a comment.
+	case row.Why == old.Why: // Otherwise an organiser could ring phones at will.
 		return &pb.NotifyOfPostResponse{}, nil
-	default:
-		row.Why = max(row.Why, old.Why) // and a mention more than another.
 	}
-	user.PostNotices.Put(tx, key, row)
+	user.PostNotices.Put(tx, user.NoticeKey(row), row)
 	if !old.GetUnread() || row.Date != 0 {
 		for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
 			user.PostNotices.Delete(tx, oldest)
@@ -128,7 +127,7 @@ func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivityS
 	}
 	marked := false
 	for key, row := range user.PostNotices.Scan(tx, nil) {
-		if row.Unread && (req.ConversationId == 0 || key == pb.PostNoticeKey{Conversation: req.ConversationId, Post: req.Seq}) {
+		if row.Unread && (req.ConversationId == 0 || row.ConversationId == req.ConversationId && row.Seq == req.Seq) {
 			row = row.CloneVT()
 			row.Unread, marked = false, true
 			user.PostNotices.Put(tx, key, row)

@@ -63,14 +63,25 @@ func endCalendar(tx *entity.Tx, tribe uint64) {
 
 // signedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
 func signedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
-	if e.Replaced || e.DeviceId != "" && e.DeviceId == tx.Caller().Device {
-		return nil
+	if !e.Replaced && !e.Willing {
+		endCalendars(tx)
 	}
+	return nil
+}
+
+// recognizing does the same for a stranger's device, which may have signed out by then.
+func recognizing(tx *entity.Tx, req *pb.RecognizeDeviceRequest) error {
+	if req.Stranger {
+		endCalendars(tx)
+	}
+	return nil
+}
+
+func endCalendars(tx *entity.Tx) {
 	if len(user.LatestFirst(calendars.Scan(tx, nil))) > 0 {
 		calendars.DeleteAll(tx, nil)
 		tx.EmitUnsigned(&pb.CalendarsChanged{})
 	}
-	return nil
 }
 
 func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOwnerResponse, error) {
@@ -104,5 +115,5 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ReadCalendarResponse{Calendar: subscription(name, all[:min(len(all), maxCalendarDates)], req.Client)}, nil
+	return &pb.ReadCalendarResponse{Calendar: subscription(name, all, req.Client)}, nil
 }

@@ -187,3 +187,8 @@ func (d date) comes(v entity.Viewer) bool { return !d.Cancelled && !d.isOver(v) 
 func (d date) isOver(v entity.Viewer) bool {
 	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Gathering_Date_FORGOTTEN
 }
+
+// isOff reports whether a date was called off, or is such a forgotten one.
+func (d date) isOff(v entity.Viewer) bool {
+	return d.Cancelled || d.Stage == pb.Gathering_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
+}

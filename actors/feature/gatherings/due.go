@@ -55,14 +55,14 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 			continue
 		}
 		ended = d.advance(tx, zone) || ended
-		times := append(stageTimes(d.Gathering_Date, zone), time.UnixMilli(d.EndsAt).Add(attendanceLife.Of(tx)))
-		if tx.Now().Before(times[d.Stage]) {
+		due := d.dueAt(tx, zone)
+		if tx.Now().Before(due) {
 			left = d.fill(tx, left)
 		} else if left = d.forget(tx, left); d.Stage == pb.Gathering_Date_FORGOTTEN {
 			continue
 		}
-		if row.EndsAt = max(row.EndsAt, d.EndsAt); next.IsZero() || times[d.Stage].Before(next) {
-			next = times[d.Stage]
+		if row.EndsAt = max(row.EndsAt, d.EndsAt); next.IsZero() || due.Before(next) {
+			next = due
 		}
 	}
 	conversation.Gatherings.Put(tx, pb.GatheringKey{Seq: g.seq}, g.CloneVT())
@@ -76,6 +76,17 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 	}
 	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
 	return ended
+}
+
+// dueAt returns when a date reaches its next stage. One that was called off is only forgotten, which does not wait for its end.
+func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
+	switch {
+	case d.Cancelled:
+		return time.UnixMilli(min(d.EndsAt, d.of.ChangedAt)).Add(attendanceLife.Of(v))
+	case d.Stage == pb.Gathering_Date_OVER:
+		return time.UnixMilli(d.EndsAt).Add(attendanceLife.Of(v))
+	}
+	return stageTimes(d.Gathering_Date, zone)[d.Stage]
 }
 
 // advance brings a date to its stage, and reports whether it has ended by that. After a pause of the server only the latest
@@ -114,10 +125,11 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 	return most - len(members)
 }
 
-// tell begins to tell all who may come on some dates. The earliest date comes last, so that its notice stays.
+// tell begins to tell all who may come on some dates, each only of their earliest. Without a reason nobody is told anything,
+// but whoever may not read the gathering any more loses their answer.
 func (g gathering) tell(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
-	if slices.Reverse(dates); len(dates) > 0 {
+	if slices.Reverse(dates); len(dates) > 0 { // So the earlier dates are always among those that are left.
 		tx.Continue(&pb.TellGatheredRequest{Seq: g.seq, Dates: dates, Why: why})
 	}
 }
@@ -131,11 +143,34 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	if err != nil {
 		return nil, err
 	}
-	next := &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why}
+	members, next := d.page(tx, req)
+	switch {
+	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
+	case !d.comes(tx) || !conversation.Stands(tx, g.seq):
+		members = nil
+	case req.Why == 0:
+		d.keepReaders(tx, members)
+		members = nil
+	default:
+		members = conversation.WhoReads(tx, g.seq, members)
+	}
+	for _, m := range members {
+		if knows := m.Number == g.Organiser && m.UserId == tx.Caller().User && !isReminder(req.Why); !knows && !g.mayComeOn(tx, m.Number, req.Dates[1:]) {
+			d.notify(tx, m.UserId, req.Why)
+		}
+	}
+	if len(next.Dates) > 0 {
+		tx.Continue(next)
+	}
+	return &pb.TellGatheredResponse{}, nil
+}
+
+// page returns the next members whom a request concerns, and the request for those after them.
+func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Member, next *pb.TellGatheredRequest) {
+	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
-	var members []*pb.Member
-	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(g.seq, d.number), last) {
-		if looked++; looked > atOnce {
+	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number), last) {
+		if looked++; looked > toldAtOnce {
 			next.Dates, next.State, next.Ticket = req.Dates, last.State, last.Ticket
 			break
 		}
@@ -144,22 +179,29 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 			members = append(members, m)
 		}
 	}
-	switch {
-	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
-	case d.comes(tx) && conversation.Stands(tx, g.seq):
-		members = conversation.WhoReads(tx, g.seq, members)
-	default:
-		members = nil
-	}
+	return members, next
+}
+
+// keepReaders withdraws the answers of those among some members who may not read the gathering.
+func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
+	readers := conversation.WhoReads(tx, d.of.seq, members)
 	for _, m := range members {
-		if m.UserId != tx.Caller().User || isReminder(req.Why) {
-			d.notify(tx, m.UserId, req.Why)
+		if !slices.Contains(readers, m) {
+			d.giveBack(tx, m.Number)
 		}
 	}
-	if len(next.Dates) > 0 {
-		tx.Continue(next)
+}
+
+func (g gathering) mayComeOn(v entity.Viewer, member uint32, dates []uint32) bool {
+	if len(dates) == 0 {
+		return false
 	}
-	return &pb.TellGatheredResponse{}, nil
+	for key, row := range answers.Scan(v, pb.GatheringAnswerByMemberSeq(member, g.seq)) {
+		if mayCome(row.State) && slices.Contains(dates, key.Date) {
+			return true
+		}
+	}
+	return false
 }
 
 func concerns(why pb.PostNotice_Why, state pb.Attendance_State) bool {

@@ -8,7 +8,11 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
+
+// maxParted bounds the tribes that hear of a block: twice as many as somebody is usually allowed. In others the seats stay.
+const maxParted = 200
 
 func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
 	m, _ := conversation.Member(tx, e.UserId)
@@ -34,24 +38,69 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	if m == nil || conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return
 	}
-	var theirs []pb.GatheringAnswerKey
-	for key, row := range answers.Scan(tx, pb.GatheringAnswerByMember(m.Number)) {
-		if erased || row.State != pb.Attendance_TURNED_AWAY {
-			theirs = append(theirs, key)
-		}
-	}
-	for _, key := range theirs {
-		g, _ := load(tx, key.Seq)
-		d := g.on(key.Date)
-		if d.withdraw(tx, m.Number); d.tally(tx).Waiting > 0 {
-			g.soon(tx)
-		}
+	for _, d := range answeredBy(tx, m.Number, erased) {
+		d.giveBack(tx, m.Number)
 	}
 	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
 		if row.Organiser == m.Number {
 			tx.Continue(&pb.AbandonGatheringRequest{Seq: key.Seq})
 		}
 	}
+}
+
+// giveBack withdraws an answer, and leaves it to another Step to fill the seats.
+func (d date) giveBack(tx *entity.Tx, member uint32) {
+	if d.withdraw(tx, member); d.tally(tx).Waiting > 0 {
+		d.of.soon(tx)
+	}
+}
+
+// readersChanged takes the seats of those for whom a gathering is not any more.
+func readersChanged(tx *entity.Tx, e *pb.PostChanged) error {
+	if g, ok := load(tx, e.Seq); ok && conversation.ForFewer(tx, e.Seq) {
+		g.tell(tx, 0, g.coming(tx)...)
+	}
+	return nil
+}
+
+// blocked runs on a user. After a block two people cannot read each other's gatherings, so they could not give back their seats.
+func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	left := maxParted
+	for key := range user.Tribes.Scan(tx, nil) {
+		if left--; left < 0 {
+			break
+		}
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartRequest{User: tx.Person(who.UserId).Number})
+	}
+	return nil
+}
+
+func part(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	other, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	if me == nil || other == nil {
+		return &pb.PartResponse{}, nil
+	}
+	for _, pair := range [][2]*pb.Member{{me, other}, {other, me}} {
+		guest, organiser := pair[0], pair[1]
+		reader := conversation.ReaderOf(tx, tx.Person(guest.UserId))
+		for _, d := range answeredBy(tx, guest.Number, false) {
+			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !reader.Reads(post) {
+				d.giveBack(tx, guest.Number)
+			}
+		}
+	}
+	return &pb.PartResponse{}, nil
+}
+
+// answeredBy returns the dates for which a member has answered, and perhaps those from which they were turned away.
+func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
+	for key, row := range answers.Scan(tx, pb.GatheringAnswerByMember(member)) {
+		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_TURNED_AWAY {
+			dates = append(dates, g.on(key.Date))
+		}
+	}
+	return dates
 }
 
 func abandon(tx *entity.Tx, req *pb.AbandonGatheringRequest) (*pb.AbandonGatheringResponse, error) {
@@ -96,8 +145,8 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 	}
 	for _, key := range keys {
 		d, id := g.on(key.Date), conversation.Name(tx, key.Member)
-		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && id != tx.Caller().User {
-			d.notify(tx, id, pb.PostNotice_CALLED_OFF) // Also if it was called off before: they may not have been told yet.
+		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && (key.Member != g.Organiser || id != tx.Caller().User) {
+			g.on(1).notify(tx, id, pb.PostNotice_CALLED_OFF) // One notice for all dates. Also if it was called off before: they may not have been told yet.
 		}
 		d.withdraw(tx, key.Member)
 	}

@@ -43,6 +43,9 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 	entity.After(memberRemoved),
 	entity.Before(forgotten),
 	entity.Command(abandon),
+	entity.After(readersChanged),
+	entity.After(blocked),
+	entity.Command(part),
 	entity.After(revoked),
 	entity.After(expired),
 	entity.Command(dropPage),
@@ -55,6 +58,7 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 	entity.Query(calendarOwner),
 	entity.Query(readCalendar),
 	entity.After(signedOut),
+	entity.Before(recognizing),
 	entity.After(dialogLeft),
 }, Trial: entity.Trial{
 	Values: map[string][]string{
@@ -85,6 +89,8 @@ const (
 	maxOpen = 300
 	// maxOpenOfMember keeps one member from using these up. It does not hold for moderators.
 	maxOpenOfMember = 20
+	// keptForModerators is how many of the first two limits other members cannot use, however many they are.
+	keptForModerators = 20
 )
 
 // mark is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
@@ -148,11 +154,15 @@ func mayOrganise(tx *entity.Tx, me *pb.Member) error {
 			own++
 		}
 	}
+	moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)
+	if !moderates {
+		all, coming = all+keptForModerators, coming+keptForModerators
+	}
 	switch {
-	case own >= maxOpenOfMember && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES):
+	case own >= maxOpenOfMember && !moderates:
 		return entity.Errorf(entity.TooLarge, "you can have at most %d gatherings in a tribe, with those that have ended lately; delete one first", maxOpenOfMember)
 	case coming >= maxComing || all >= maxOpen:
-		return entity.Errorf(entity.TooLarge, "a tribe can have at most %d gatherings to come, and %d with those that have ended lately", maxComing, maxOpen)
+		return entity.Errorf(entity.TooLarge, "this tribe has as many gatherings as it can have, with those that have ended lately")
 	}
 	return nil
 }

@@ -23,8 +23,10 @@ const (
 	maxWaiting = 1000
 	// maxAnswers bounds those of one member that a tribe has. They are withdrawn in the Step in which the member leaves.
 	maxAnswers = 120
-	// atOnce is the number of people whom one Step seats, tells or forgets.
+	// atOnce is the number of people whom one Step seats or forgets.
 	atOnce = 100
+	// toldAtOnce is the number of people whom one Step tells. Up to four entities are asked for each, and all their answers may be read.
+	toldAtOnce = 30
 )
 
 func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringResponse, error) {
@@ -76,6 +78,8 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 		return date{}, entity.Errorf(entity.Invalid, "only somebody who is going can bring guests")
 	case !declines && conversation.Of(tx).Frozen:
 		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
+	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayBeLed(tx, conversation.Name(tx, g.Organiser)):
+		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
 	case req.State == 0: // Also for what is over: it is their own record.
 		return g.date(req.Date)
 	}
@@ -87,6 +91,8 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	switch {
 	case old.GetState() == pb.Attendance_TURNED_AWAY:
 		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
+	case old.GetArrived() && d.comes(tx) && (req.State != old.State || req.Guests != old.Guests):
+		return nil, entity.Errorf(entity.Denied, "you have been checked in, so your answer stays")
 	case req.State == 0:
 		return nil, nil
 	case req.Guests > max(d.of.Guests, old.GetGuests()):
@@ -96,6 +102,8 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	switch was := old.GetState(); {
 	case was == pb.Attendance_GOING && req.State == was && req.Guests > old.Guests && (t.Waiting > 0 || !d.hasRoom(t, req.Guests-old.Guests)):
 		return nil, entity.Errorf(entity.Conflict, "there is no room for more guests; you keep what you have")
+	case was == pb.Attendance_WAITING && req.Guests > old.Guests && t.Waiting > 1:
+		return nil, entity.Errorf(entity.Conflict, "more guests would overtake others who wait; to bring them, take back your answer and wait again")
 	case was == req.State, was == pb.Attendance_WAITING && req.State == pb.Attendance_GOING:
 		row.State, row.Ticket, row.Arrived = was, old.Ticket, old.Arrived
 	case req.State != pb.Attendance_GOING, t.Waiting == 0 && d.hasRoom(t, 1+req.Guests):

@@ -40,15 +40,19 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	g, me := d.of, reader.Member()
 	item := &pb.GatheringItem{
 		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
-		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.Cancelled,
-		Area: g.Area, Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
+		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.isOff(v),
+		Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
 	}
 	item.Title, item.Description = words(post)
+	located := post.By == v.Caller().User || !isSheltered(v, post.By)
+	if located {
+		item.Area = g.Area
+	}
 	if me == nil && !reader.Visits() {
 		return item // It is their own, and they have left: they learn nothing of what has happened since.
 	}
 	t, address := d.tally(v), g.address(v)
-	item.Tribe, item.HasAddress = conversation.Of(v).Name, address != ""
+	item.Tribe, item.HasAddress = conversation.Of(v).Name, located && address != ""
 	item.Going, item.Waiting, item.Maybe = t.Going, t.Waiting, t.Maybe
 	if me == nil {
 		return item
@@ -59,10 +63,30 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	}
 	// A seat on a date that is over does not show where the next ones are.
 	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.Planted(v, entity.AddressForAll)
-	if item.Organises || seated && d.comes(v) {
+	if item.Organises || item.HasAddress && seated && d.comes(v) && mayBeLed(v, post.By) {
 		item.Address = address
 	}
 	return item
+}
+
+// isSheltered reports whether the caller must not learn where an organiser will be: that is a minor who does not know them, and
+// strangers can find the tribe. It may have been hidden when the gathering was announced.
+func isSheltered(v entity.Viewer, organiser string) bool {
+	if organiser == "" || conversation.Of(v).Visibility == pb.Conversation_HIDDEN {
+		return false
+	}
+	they, err := user.Standing(v, organiser)
+	return err != nil || they.Minor && !they.Knows
+}
+
+// mayBeLed reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
+// gets it only from a moderator, or from somebody who may write to them anyway.
+func mayBeLed(v entity.Viewer, organiser string) bool {
+	if m, _ := conversation.Member(v, organiser); organiser == v.Caller().User || conversation.Can(v, m, pb.Right_DELETE_MESSAGES) {
+		return true
+	}
+	me, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: organiser})
+	return err == nil && (!me.Minor || me.Knows)
 }
 
 func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
@@ -141,7 +165,7 @@ func mine(v *entity.View, _ *pb.MyGatheringsRequest) (*pb.MyGatheringsResponse, 
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	all, _ := collect(v, ofAllTribes(v), 0) // A damaged tribe does not hide the others.
+	all, _ := collect(v, ofAllTribes(v), maxPage) // A damaged tribe does not hide the others.
 	page, _ := entity.TakePage(slices.All(all), maxPage, func(int) uint64 { return 0 })
 	return &pb.MyGatheringsResponse{Gatherings: page}, nil
 }
@@ -154,22 +178,27 @@ func ofAllTribes(v *entity.View) (each []*pb.ListGatheringsRequest) {
 	return each
 }
 
-// collect asks for lists, and for their next pages until it has enough dates. It returns them in order, also if a tribe has failed.
-func collect(v *entity.View, each []*pb.ListGatheringsRequest, enough int) (all []*pb.GatheringItem, err error) {
+// collect returns the earliest dates of some lists, also if a tribe has failed. It bounds its own work: each list has few
+// pages before the last date that is wanted.
+func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []*pb.GatheringItem, err error) {
 	for len(each) > 0 {
-		var more []*pb.ListGatheringsRequest
-		for i, said := range entity.AskAll[*pb.ListGatheringsResponse](v, each) {
+		var pages []entity.Answer[*pb.ListGatheringsResponse]
+		v.Unlimited(func() { pages = entity.AskAll[*pb.ListGatheringsResponse](v, each) })
+		for _, said := range pages {
 			if all = append(all, said.Reply.GetGatherings()...); said.Err != nil {
 				err = said.Err
 			}
-			if next := each[i].CloneVT(); said.Reply.GetCursor() != "" {
+		}
+		slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
+		all = all[:min(len(all), most)]
+		var more []*pb.ListGatheringsRequest
+		for i, said := range pages {
+			if page := said.Reply.GetGatherings(); said.Reply.GetCursor() != "" && (len(all) < most || page[len(page)-1].StartsAt < all[most-1].StartsAt) {
+				next := each[i].CloneVT()
 				next.Cursor, more = said.Reply.Cursor, append(more, next)
 			}
 		}
-		if each = more; len(all) >= enough {
-			break
-		}
+		each = more
 	}
-	slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
 	return all, err
 }

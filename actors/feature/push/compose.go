@@ -114,9 +114,10 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return nil
 	}
 	if n.Post != 0 {
-		row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
-		if phrase := activityPhrase(v, row); phrase != "" && (!slices.Contains(seen.Gone, n.Post) || row.Why == pb.PostNotice_CALLED_OFF) {
-			return &pb.PushPeekResponse_Message{Phrase: phrase}
+		for _, row := range user.UnreadNotices(v, n.ConversationId, n.Post) {
+			if phrase := activityPhrase(v, row); phrase != "" && (!slices.Contains(seen.Gone, n.Post) || row.Why == pb.PostNotice_CALLED_OFF) {
+				return &pb.PushPeekResponse_Message{Phrase: phrase}
+			}
 		}
 		return nil
 	}
@@ -171,8 +172,7 @@ func hasRead(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool 
 	if n.Post == 0 {
 		return seen.GetRead() >= n.Shown
 	}
-	row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
-	return !row.GetUnread()
+	return len(user.UnreadNotices(v, n.ConversationId, n.Post)) == 0
 }
 
 func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushResponse, error) {

@@ -357,9 +357,9 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 func activityChanged(tx *entity.Tx, _ *pb.ActivityChanged) error {
 	now := tx.Now().UnixMilli()
 	change(tx, devices(tx), func(d device) (changed bool) {
-		for key, row := range user.PostNotices.Scan(tx, nil) {
+		for _, row := range user.PostNotices.Scan(tx, nil) {
 			if row.Unread && row.At == now && activityPhrase(tx, row) != "" {
-				d.mark(tx, d.with(key.Conversation, key.Post, uint64(now-1), uint64(now)), attends(tx))
+				d.mark(tx, d.with(row.ConversationId, row.Seq, uint64(now-1), uint64(now)), attends(tx))
 				changed = true
 			}
 		}

@@ -314,8 +314,9 @@ export interface Methods {
   'Gatherings.Cancel': [CancelGatheringRequest, CancelGatheringResponse];
   /**
    * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
-   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever has a seat and
-   * asks for more guests than there is room for is refused, and keeps what they have.
+   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever asks for more guests
+   * than there is room for, or while others wait, is refused and keeps what they have. An answer ends with a block, or if the post is no longer for them.
+   * A minor can only go to an address that a moderator or somebody whom they know has given.
    */
   'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
   /**
@@ -3100,6 +3101,8 @@ export interface DeviceSignedOut {
   kept_device_id?: string;
   /** The user has too many devices, and a newer one has taken its place. */
   replaced?: boolean;
+  /** The device has asked for it itself. */
+  willing?: boolean;
 }
 
 /**
@@ -3748,7 +3751,7 @@ export interface GatheringItem {
   zone?: string;
   repetition?: Repetition;
   cancelled?: boolean;
-  /** An H3 cell of resolution 8, in hexadecimal digits; empty: none was given. */
+  /** An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader. */
   area?: string;
   /** Only for the organiser, and for whoever has a seat on a date that is to come. */
   address?: string;
