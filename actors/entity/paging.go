@@ -57,10 +57,13 @@ func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err
 	}
 	last, err := strconv.ParseUint(cursor, 36, NumberBits)
 	if err != nil || Cursor(last) != cursor {
-		return 0, 0, Errorf(Invalid, "the cursor is not from this list")
+		return 0, 0, WrongCursor()
 	}
 	return last, items, nil
 }
+
+// WrongCursor is the error for a cursor that no page has returned.
+func WrongCursor() error { return Errorf(Invalid, "the cursor is not from this list") }
 
 // Cursor returns the cursor for the page after the item with a number.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }

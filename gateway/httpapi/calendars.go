@@ -1,9 +1,8 @@
 package httpapi
 
 import (
-	"cmp"
 	"net/netip"
-	"net/url"
+	"strings"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -25,19 +24,16 @@ type subscriber struct {
 	calendar entity.CalendarAddress
 }
 
-// addCalendars adds the route of all calendars. Their paths are secrets, so they need no token.
-func (d *Door) addCalendars(hasClient bool) {
+// addCalendars adds the route of all calendars. Their paths are secrets, so they need no token. clients returns where
+// tenants have the web client, for links to it; nil: it is not served.
+func (d *Door) addCalendars(clients func() []Site) {
 	buckets := limit.NewBuckets[subscriber]()
 	d.addRoute(entity.CalendarPath, "calendar", func(x *exchange) *problem {
 		address, owner, p := d.calendarOf(x, buckets)
 		if p != nil {
 			return p
 		}
-		req := &pb.ReadCalendarRequest{TribeId: address.Tribe}
-		if hasClient {
-			req.Client = x.origin() + "/"
-		}
-		reply, p := d.ask(owner, req)
+		reply, p := d.ask(owner, &pb.ReadCalendarRequest{TribeId: address.Tribe, Client: clientOf(clients, owner.Tenant)})
 		if p != nil {
 			return p
 		}
@@ -55,7 +51,7 @@ func (d *Door) addCalendars(hasClient bool) {
 // calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
 func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address entity.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := entity.ParseCalendarPath(entity.CalendarPath + x.last())
-	owner.Tenant = address.Owner.Tenant
+	owner = limit.Stranger(address.Owner.Tenant, d.client(x))
 	reply, p := proto.Message(nil), refusal(entity.NoCalendar())
 	if ok && d.policy(owner.Tenant) != nil {
 		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Proof[:]})
@@ -68,6 +64,17 @@ func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (addre
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
 	return address, owner, nil
+}
+
+func clientOf(clients func() []Site, t entity.Tenant) string {
+	if clients != nil {
+		for _, site := range clients() {
+			if site.Tenant == t {
+				return strings.TrimRight(site.URL, "/") + "/"
+			}
+		}
+	}
+	return ""
 }
 
 // later refuses a request that can be repeated after a time.
@@ -84,13 +91,4 @@ func (d *Door) ask(caller entity.Caller, req proto.Message) (proto.Message, *pro
 		return nil, refusal(refused)
 	}
 	return d.await(c, 0)
-}
-
-// origin returns the scheme and the host under which the client knows this server. Only its own machine reaches it without TLS.
-func (x *exchange) origin() string {
-	scheme := "https"
-	if limit.IsLoopback(x.host()) && !x.ctx.IsTLS() {
-		scheme = "http"
-	}
-	return (&url.URL{Scheme: scheme, Host: cmp.Or(string(x.ctx.Host()), "localhost")}).String()
 }

@@ -90,7 +90,11 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	d.metrics = m
 	d.addRoutes()
-	d.addCalendars(deps.Page != nil)
+	if deps.Page != nil {
+		d.addCalendars(deps.Sites)
+	} else {
+		d.addCalendars(nil)
+	}
 	if deps.Exporter != nil {
 		d.addExport(deps.Exporter)
 	}

@@ -60,9 +60,7 @@ func (d *Door) addShowcase(sites func() []Site, client bool) {
 			rate = pictureRate
 		}
 		if wait := passers.Take(who, rate, d.now()); wait > 0 {
-			p := refuse(entity.Exhausted, "there are too many requests from this address")
-			p.retryAfter = wait
-			return p
+			return later(wait, "there are too many requests from this address")
 		}
 		if !ok {
 			return x.missing()

@@ -10,7 +10,7 @@ import (
 )
 
 // Users choose the endpoints of Web Push, so there can be any number of providers that never answer. Only
-// one whose last answer was prompt gets many attempts at a time. All others of a tenant share a few. The operator's providers and the
+// one that has lately answered promptly gets many attempts at a time. All others of a tenant share a few. The operator's providers and the
 // services of the large browsers share nothing with them.
 const (
 	// maxInFlight bounds the attempts of all tenants.

@@ -98,7 +98,7 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	}
 	after, ok := entity.SplitCursor(cmp.Or(s.GetCursor(), "0"), 1)
 	if !ok {
-		return nil, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+		return nil, entity.WrongCursor()
 	}
 	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL}
 	if !req.Minor {

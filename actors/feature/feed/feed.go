@@ -80,7 +80,7 @@ func parseCursor(cursor string) (spot, error) {
 	}
 	n, ok := entity.SplitCursor(cursor, 3)
 	if !ok || slices.Max(n) >= 1<<entity.NumberBits || n[2] == 0 {
-		return spot{}, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+		return spot{}, entity.WrongCursor()
 	}
 	return spot{int64(n[0]), n[1], n[2]}, nil
 }

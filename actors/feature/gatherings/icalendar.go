@@ -68,7 +68,7 @@ func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
 		e.SetLocation(item.Address)
 	}
 	if client != "" {
-		e.SetURL(fmt.Sprintf("%s#/t/%d/%d", client, item.ConversationId, item.Seq))
+		e.SetURL(fmt.Sprintf("%s#/t/%d/%d/%d", client, item.ConversationId, item.Seq, item.Date))
 	}
 	state := item.Mine.GetState()
 	switch {

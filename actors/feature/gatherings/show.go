@@ -92,7 +92,7 @@ func mayBeLed(v entity.Viewer, organiser string) bool {
 func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
 	after, ok := entity.SplitCursor(req.Cursor, len(date{Gathering_Date: &pb.Gathering_Date{}}.position()))
 	if req.Cursor != "" && !ok {
-		return nil, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+		return nil, entity.WrongCursor()
 	}
 	resp, reader := &pb.ListGatheringsResponse{}, conversation.ReaderOf(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.Visits()) {

@@ -60,7 +60,7 @@ func listAttributes(v *entity.View, req *pb.RoomAttributesRequest) (*pb.RoomAttr
 		return nil, err
 	}
 	if req.Cursor != "" && !validKey(req.Cursor) {
-		return nil, entity.Errorf(entity.Invalid, "the cursor is not from this list")
+		return nil, entity.WrongCursor()
 	}
 	resp, weight := &pb.RoomAttributesResponse{}, 0
 	for _, row := range attributes.ScanAfter(v, nil, pb.RoomAttributeKey{Key: req.Cursor}) {

@@ -47,7 +47,7 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	if req.Cursor == "" {
 		place = []uint64{amongDialogs, 0}
 	} else if !ok {
-		return nil, errCursor()
+		return nil, entity.WrongCursor()
 	}
 	all, next := knownAfter(v, place[0], place[1])
 	if id := stranger(v, req.Words); id != "" && req.Cursor == "" {

@@ -76,7 +76,7 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 // searched returns the dialogs after a conversation id. It returns as many as one request may search twice, which is all of them
 // for almost every user. If there are more, next is the id after which they begin.
 func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
-	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // The other half is for the authors of posts.
+	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // The rest is for reading the hits.
 	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
 		if left--; left < 0 {
 			return ids, after
@@ -220,9 +220,7 @@ func parseCursor(s string) (cursor, error) {
 	}
 	n, ok := entity.SplitCursor(s, 5)
 	if !ok || n[0] > forgiving || n[2] >= math.MaxInt64 {
-		return cursor{}, errCursor()
+		return cursor{}, entity.WrongCursor()
 	}
 	return cursor{n[0], n[1], int64(n[2]), n[3], n[4]}, nil
 }
-
-func errCursor() error { return entity.Errorf(entity.Invalid, "the cursor is not from this list") }

@@ -30,7 +30,7 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
   if (!list.items.length && !list.page.cursor) return <Nothing icon="photo" title={say.noAlbums} says={say.noAlbumsSays}>{create}</Nothing>;
   return (
     <>
-      {create && <p class="acts">{create}</p>}
+      {create && <p class="acts at-end">{create}</p>}
       <Shelf albums={list.items} />
       {list.page.cursor && <button class="button" onClick={() => void more()}>{say.more}</button>}
     </>
