@@ -17,19 +17,20 @@ var AlbumEntries = entity.TableBy[pb.AlbumEntryKey]()
 type Beholder struct {
 	reader *Reader
 	kind   pb.Readers_Kind // as which the people who have added items judge them; 0: they see only their own
+	maker  string          // user id of whoever has made the album; empty: they were erased
 
 	Moderates bool // They can remove all items, and no block hides one from them.
 }
 
 // Beholds returns the Beholder of an album that the person reads.
 func (r *Reader) Beholds(seq uint64) Beholder {
-	b := Beholder{reader: r}
+	b := Beholder{reader: r, maker: r.v.Event(seq).By}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: seq})
 	switch member := present(r.member); {
-	case member && row.GetKind() == pb.Readers_CHOSEN:
+	case member && row.GetKind() > pb.Readers_MEMBERS: // No moderator reads it, so a minor sees only what friends have added.
 		b.kind = pb.Readers_CHOSEN
 	case member:
-		b.kind, b.Moderates = pb.Readers_MEMBERS, row.GetKind() <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
+		b.kind, b.Moderates = pb.Readers_MEMBERS, Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
 	case row.GetKind() == pb.Readers_PUBLIC && r.Visits(): // Otherwise they have made the album, and have left.
 		b.kind = pb.Readers_PUBLIC
 	}
@@ -49,8 +50,14 @@ func (b Beholder) Sees(entry *pb.AlbumEntry) bool {
 		return false
 	case b.Added(entry) || b.Moderates:
 		return true
+	case b.kind == 0 || entry.Hidden:
+		return false
+	case by == b.maker: // They were asked about the post.
+		return true
+	case b.kind == pb.Readers_MEMBERS && b.maker == b.reader.who.User: // Otherwise a block would leave under their name what they cannot remove.
+		return true
 	default:
-		return b.kind != 0 && !entry.Hidden && b.reader.shownBy(by, b.kind)
+		return b.reader.shownBy(by, b.kind)
 	}
 }
 
@@ -66,6 +73,22 @@ func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 		}
 	}
 	return false
+}
+
+// AlbumItem returns an item that the caller sees.
+func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
+	if _, _, err := Post(v, key.Seq); err != nil {
+		return nil, err
+	}
+	if entry, ok := AlbumEntries.Get(v, key); ok && ReaderOf(v, v.Caller()).Beholds(key.Seq).Sees(entry) {
+		return entry, nil
+	}
+	return nil, NoAlbumItem()
+}
+
+// NoAlbumItem is the error for an item that does not exist, or that the caller does not see.
+func NoAlbumItem() error {
+	return entity.Errorf(entity.NotFound, "there is no such item in this album")
 }
 
 // ContentOf returns a picture or a film as the content of a message.

@@ -18,6 +18,17 @@ func OnWeb(v entity.Viewer) bool {
 	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && publicPages.Of(v)
 }
 
+// CoverFor returns the cover of a tribe, or nil. On the web it is judged like a public post of whoever has set it.
+func CoverFor(v entity.Viewer) *pb.Image {
+	t, _ := Tribes.Get(v)
+	if t.GetCover() != nil && v.Caller().IsNobody() {
+		if by := Name(v, t.CoverBy); by == "" || !ReaderOf(v, v.Caller()).shownBy(by, pb.Readers_PUBLIC) {
+			return nil
+		}
+	}
+	return t.GetCover()
+}
+
 // PostOnWeb reports whether a post was meant for the open web, and its tribe is there. A forwarded one never is: its real author was not asked.
 func PostOnWeb(v entity.Viewer, post *entity.Event) bool {
 	row, _ := PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})

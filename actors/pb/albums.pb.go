@@ -1931,7 +1931,7 @@ type AlbumSettings struct {
 	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"`
 	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // The item may be gone.
 	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // Of an item.
-	Lapsed        uint32                 `protobuf:"varint,5,opt,name=lapsed,proto3" json:"lapsed,omitempty"`                  // The items that were removed because nobody has answered a plea.
+	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // For each item that was removed because nobody has answered a plea: the member who had added it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1994,11 +1994,11 @@ func (x *AlbumSettings) GetLastId() uint64 {
 	return 0
 }
 
-func (x *AlbumSettings) GetLapsed() uint32 {
+func (x *AlbumSettings) GetLapsed() []uint32 {
 	if x != nil {
 		return x.Lapsed
 	}
-	return 0
+	return nil
 }
 
 // An AlbumEntry is an item of an album. Its ids rise.
@@ -2010,6 +2010,7 @@ type AlbumEntry struct {
 	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                // Unix milliseconds.
 	PleadedAt     int64                  `protobuf:"varint,5,opt,name=pleaded_at,json=pleadedAt,proto3" json:"pleaded_at,omitempty"` // Since when a plea waits; 0: none does.
 	Hidden        bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                        // By a plea.
+	EditedAt      int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`    // Of the caption, in Unix milliseconds; 0: never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2084,6 +2085,13 @@ func (x *AlbumEntry) GetHidden() bool {
 		return x.Hidden
 	}
 	return false
+}
+
+func (x *AlbumEntry) GetEditedAt() int64 {
+	if x != nil {
+		return x.EditedAt
+	}
+	return 0
 }
 
 // A RemovalPlea is somebody's wish that an item is removed. Nobody else learns whose it is.
@@ -2295,7 +2303,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x05about\x18\x02 \x01(\x04R\x05about\x12\x19\n" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
-	"\x06lapsed\x18\x05 \x01(\rR\x06lapsed:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xb2\x02\n" +
+	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xcf\x02\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
@@ -2304,7 +2312,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12#\n" +
 	"\n" +
 	"pleaded_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\tpleadedAt\x12\x1c\n" +
-	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xd2\x02\n" +
+	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
+	"\tedited_at\x18\a \x01(\x03R\beditedAt:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xd2\x02\n" +
 	"\vRemovalPlea\x126\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.kith.v1.RemovalPlea.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +

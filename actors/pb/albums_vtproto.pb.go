@@ -669,7 +669,11 @@ func (m *AlbumSettings) CloneVT() *AlbumSettings {
 	r.About = m.About
 	r.CoverId = m.CoverId
 	r.LastId = m.LastId
-	r.Lapsed = m.Lapsed
+	if rhs := m.Lapsed; rhs != nil {
+		tmpContainer := make([]uint32, len(rhs))
+		copy(tmpContainer, rhs)
+		r.Lapsed = tmpContainer
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -692,6 +696,7 @@ func (m *AlbumEntry) CloneVT() *AlbumEntry {
 	r.At = m.At
 	r.PleadedAt = m.PleadedAt
 	r.Hidden = m.Hidden
+	r.EditedAt = m.EditedAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2390,10 +2395,25 @@ func (m *AlbumSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Lapsed != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Lapsed))
+	if len(m.Lapsed) > 0 {
+		var pksize2 int
+		for _, num := range m.Lapsed {
+			pksize2 += protohelpers.SizeOfVarint(uint64(num))
+		}
+		i -= pksize2
+		j1 := i
+		for _, num := range m.Lapsed {
+			for num >= 1<<7 {
+				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
+				num >>= 7
+				j1++
+			}
+			dAtA[j1] = uint8(num)
+			j1++
+		}
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
 		i--
-		dAtA[i] = 0x28
+		dAtA[i] = 0x2a
 	}
 	if m.LastId != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastId))
@@ -2452,6 +2472,11 @@ func (m *AlbumEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.EditedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EditedAt))
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.Hidden {
 		i--
@@ -3195,8 +3220,12 @@ func (m *AlbumSettings) SizeVT() (n int) {
 	if m.LastId != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastId))
 	}
-	if m.Lapsed != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Lapsed))
+	if len(m.Lapsed) > 0 {
+		l = 0
+		for _, e := range m.Lapsed {
+			l += protohelpers.SizeOfVarint(uint64(e))
+		}
+		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3227,6 +3256,9 @@ func (m *AlbumEntry) SizeVT() (n int) {
 	}
 	if m.Hidden {
 		n += 2
+	}
+	if m.EditedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.EditedAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7074,23 +7106,80 @@ func (m *AlbumSettings) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 		case 5:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Lapsed", wireType)
-			}
-			m.Lapsed = 0
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
+			if wireType == 0 {
+				var v uint32
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					v |= uint32(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
 				}
-				if iNdEx >= l {
+				m.Lapsed = append(m.Lapsed, v)
+			} else if wireType == 2 {
+				var packedLen int
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					packedLen |= int(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				if packedLen < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				postIndex := iNdEx + packedLen
+				if postIndex < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				if postIndex > l {
 					return io.ErrUnexpectedEOF
 				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				m.Lapsed |= uint32(b&0x7F) << shift
-				if b < 0x80 {
-					break
+				var elementCount int
+				var count int
+				for _, integer := range dAtA[iNdEx:postIndex] {
+					if integer < 128 {
+						count++
+					}
 				}
+				elementCount = count
+				if elementCount != 0 && len(m.Lapsed) == 0 {
+					m.Lapsed = make([]uint32, 0, elementCount)
+				}
+				for iNdEx < postIndex {
+					var v uint32
+					for shift := uint(0); ; shift += 7 {
+						if shift >= 64 {
+							return protohelpers.ErrIntOverflow
+						}
+						if iNdEx >= l {
+							return io.ErrUnexpectedEOF
+						}
+						b := dAtA[iNdEx]
+						iNdEx++
+						v |= uint32(b&0x7F) << shift
+						if b < 0x80 {
+							break
+						}
+					}
+					m.Lapsed = append(m.Lapsed, v)
+				}
+			} else {
+				return fmt.Errorf("proto: wrong wireType = %d for field Lapsed", wireType)
 			}
 		default:
 			iNdEx = preIndex
@@ -7288,6 +7377,25 @@ func (m *AlbumEntry) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Hidden = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field EditedAt", wireType)
+			}
+			m.EditedAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.EditedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

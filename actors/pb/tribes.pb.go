@@ -96,6 +96,7 @@ const (
 	ReportCase_COMMENT          ReportCase_Kind = 2
 	ReportCase_MESSAGE          ReportCase_Kind = 3 // In a group of the tribe.
 	ReportCase_PERSON           ReportCase_Kind = 4
+	ReportCase_ALBUM_ITEM       ReportCase_Kind = 5
 )
 
 // Enum value maps for ReportCase_Kind.
@@ -106,6 +107,7 @@ var (
 		2: "COMMENT",
 		3: "MESSAGE",
 		4: "PERSON",
+		5: "ALBUM_ITEM",
 	}
 	ReportCase_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -113,6 +115,7 @@ var (
 		"COMMENT":          2,
 		"MESSAGE":          3,
 		"PERSON":           4,
+		"ALBUM_ITEM":       5,
 	}
 )
 
@@ -3030,7 +3033,8 @@ type SendReportRequest struct {
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"` // Up to 1,024 characters. Adult moderators read it, unless the caller is banned.
+	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`                    // Up to 1,024 characters. Adult moderators read it, unless the caller is banned.
+	ItemId         uint64                 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // The post is an album, and the report is about this item of it, and about whoever has added that.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3112,6 +3116,13 @@ func (x *SendReportRequest) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *SendReportRequest) GetItemId() uint64 {
+	if x != nil {
+		return x.ItemId
+	}
+	return 0
 }
 
 type SendReportResponse struct {
@@ -3830,6 +3841,7 @@ func (*ReportSentResponse) Descriptor() ([]byte, []int) {
 type RemoveReportedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // Only this item of an album goes, by a hook of that feature.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3867,6 +3879,13 @@ func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
 func (x *RemoveReportedRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
+	}
+	return 0
+}
+
+func (x *RemoveReportedRequest) GetItemId() uint64 {
+	if x != nil {
+		return x.ItemId
 	}
 	return 0
 }
@@ -4856,6 +4875,7 @@ type ReportCase struct {
 	Reporters     uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
 	Refs          []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files that are kept for the case.
 	EditedAt      int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Of the message, in Unix milliseconds. After an edit, a report opens another case.
+	ItemId        uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // Only of an item of the album at seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4949,6 +4969,13 @@ func (x *ReportCase) GetRefs() []string {
 func (x *ReportCase) GetEditedAt() int64 {
 	if x != nil {
 		return x.EditedAt
+	}
+	return 0
+}
+
+func (x *ReportCase) GetItemId() uint64 {
+	if x != nil {
+		return x.ItemId
 	}
 	return 0
 }
@@ -5449,7 +5476,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03ref\x18\x02 \x01(\tR\x03ref\"*\n" +
 	"\x16TribeShowsFileResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xe9\x01\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x82\x02\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -5458,7 +5485,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x122\n" +
 	"\x06reason\x18\x06 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
-	"\x04text\x18\a \x01(\tR\x04text\"\x14\n" +
+	"\x04text\x18\a \x01(\tR\x04text\x12\x17\n" +
+	"\aitem_id\x18\b \x01(\x04R\x06itemId\"\x14\n" +
 	"\x12SendReportResponse\"k\n" +
 	"\x12ListReportsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
@@ -5499,9 +5527,10 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x11ReportSentRequest\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\x04R\x06object\x12+\n" +
 	"\x06report\x18\x02 \x01(\v2\x13.kith.v1.SentReportR\x06report\"\x14\n" +
-	"\x12ReportSentResponse\")\n" +
+	"\x12ReportSentResponse\"B\n" +
 	"\x15RemoveReportedRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x18\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
+	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\"\x18\n" +
 	"\x16RemoveReportedResponse\"F\n" +
 	"\x14NotifyRemovalRequest\x12.\n" +
 	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice\"\x17\n" +
@@ -5562,7 +5591,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"i\n" +
 	"\n" +
 	"TribeShuts\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa2\x03\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xcb\x03\n" +
 	"\n" +
 	"ReportCase\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
@@ -5573,14 +5602,18 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x1c\n" +
 	"\treporters\x18\a \x01(\rR\treporters\x12\x12\n" +
 	"\x04refs\x18\b \x03(\tR\x04refs\x12\x1b\n" +
-	"\tedited_at\x18\t \x01(\x03R\beditedAt\"L\n" +
+	"\tedited_at\x18\t \x01(\x03R\beditedAt\x12\x17\n" +
+	"\aitem_id\x18\n" +
+	" \x01(\x04R\x06itemId\"\\\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04POST\x10\x01\x12\v\n" +
 	"\aCOMMENT\x10\x02\x12\v\n" +
 	"\aMESSAGE\x10\x03\x12\n" +
 	"\n" +
-	"\x06PERSON\x10\x04:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\xba\x01\n" +
+	"\x06PERSON\x10\x04\x12\x0e\n" +
+	"\n" +
+	"ALBUM_ITEM\x10\x05:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\xba\x01\n" +
 	"\bCaseCopy\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x81\x01\x9a\xb5\x18}\b\xf1\x02\x1akto show moderators what was reported, also if its author changes or deletes it; it is deleted with its case0\x03@\x01J\x01\x06R\x02idX\x01\"\xc3\x02\n" +
 	"\n" +

@@ -1031,6 +1031,7 @@ func (m *SendReportRequest) CloneVT() *SendReportRequest {
 	r.UserId = m.UserId
 	r.Reason = m.Reason
 	r.Text = m.Text
+	r.ItemId = m.ItemId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1316,6 +1317,7 @@ func (m *RemoveReportedRequest) CloneVT() *RemoveReportedRequest {
 	}
 	r := new(RemoveReportedRequest)
 	r.Seq = m.Seq
+	r.ItemId = m.ItemId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1705,6 +1707,7 @@ func (m *ReportCase) CloneVT() *ReportCase {
 	r.At = m.At
 	r.Reporters = m.Reporters
 	r.EditedAt = m.EditedAt
+	r.ItemId = m.ItemId
 	if rhs := m.Refs; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -4395,6 +4398,11 @@ func (m *SendReportRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ItemId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ItemId))
+		i--
+		dAtA[i] = 0x40
+	}
 	if len(m.Text) > 0 {
 		i -= len(m.Text)
 		copy(dAtA[i:], m.Text)
@@ -5129,6 +5137,11 @@ func (m *RemoveReportedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ItemId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ItemId))
+		i--
+		dAtA[i] = 0x10
 	}
 	if m.Seq != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Seq))
@@ -6026,6 +6039,11 @@ func (m *ReportCase) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ItemId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ItemId))
+		i--
+		dAtA[i] = 0x50
 	}
 	if m.EditedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EditedAt))
@@ -7307,6 +7325,9 @@ func (m *SendReportRequest) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.ItemId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ItemId))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -7555,6 +7576,9 @@ func (m *RemoveReportedRequest) SizeVT() (n int) {
 	_ = l
 	if m.Seq != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Seq))
+	}
+	if m.ItemId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ItemId))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7893,6 +7917,9 @@ func (m *ReportCase) SizeVT() (n int) {
 	}
 	if m.EditedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.EditedAt))
+	}
+	if m.ItemId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ItemId))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -13954,6 +13981,25 @@ func (m *SendReportRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Text = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ItemId", wireType)
+			}
+			m.ItemId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ItemId |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -15413,6 +15459,25 @@ func (m *RemoveReportedRequest) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Seq |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ItemId", wireType)
+			}
+			m.ItemId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ItemId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -17351,6 +17416,25 @@ func (m *ReportCase) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.EditedAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ItemId", wireType)
+			}
+			m.ItemId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ItemId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -62,6 +62,12 @@ func AgeRefused(v entity.Viewer, until int64) int64 {
 	return until
 }
 
+// Suspended reports whether the tenant has suspended the user, or they wait for a check of their age.
+func Suspended(v entity.Viewer) bool {
+	account, _ := Accounts.Get(v)
+	return account.GetSuspendedFor() != "" || FrozenUntil(v) != 0
+}
+
 // FrozenUntil returns until when at most the user waits for a check of their age, or 0.
 func FrozenUntil(v entity.Viewer) int64 {
 	if doubt, _ := AgeDoubts.Get(v); doubt.GetFrozen() {

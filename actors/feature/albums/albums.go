@@ -29,6 +29,7 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Command(add),
 	entity.Command(caption),
 	entity.Command(remove),
+	entity.Before(reported),
 	entity.Before(banning),
 	entity.Command(sweepPage),
 

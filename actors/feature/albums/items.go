@@ -134,7 +134,7 @@ func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
 	if entry, ok := conversation.AlbumEntries.Get(v, pb.AlbumEntryKey{Seq: a.post.Seq, Id: id}); ok && a.Sees(entry) {
 		return entry, nil
 	}
-	return nil, entity.Errorf(entity.NotFound, "there is no such item in this album")
+	return nil, conversation.NoAlbumItem()
 }
 
 // findItem returns an item that the caller sees, with its album.
@@ -171,9 +171,12 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	if err := cmp.Or(conversation.RequireUndenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
 		return nil, err
 	}
+	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" { // The tenant has checked only a valid text.
+		return nil, err
+	}
 	if entry.Caption != req.Caption {
 		entry = entry.CloneVT()
-		entry.Caption = req.Caption
+		entry.Caption, entry.EditedAt = req.Caption, tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, key, entry)
 		tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
 	}
@@ -195,9 +198,23 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 			conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
 		}
 	}
-	conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
-	answer(tx, key, pb.RemovalPlea_REMOVED)
+	takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
 	return &pb.RemoveAlbumItemResponse{}, nil
+}
+
+// reported removes an item about which a moderator has decided a case.
+func reported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
+	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
+		takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
+	}
+	return nil
+}
+
+// takeOut deletes an item, and ends the pleas about it.
+func takeOut(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
+	conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
+	answer(tx, key, state)
 }
 
 func (a album) mayRemove(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.made() || a.Moderates }

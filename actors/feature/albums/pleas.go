@@ -20,7 +20,8 @@ var pleaWait = entity.NewSpan("plea_wait", 7*24*time.Hour, entity.Setting[time.D
 const (
 	// hiddenByOne bounds the items of an album that the pleas of one person hide, apart from those that somebody has then removed.
 	hiddenByOne = 5
-	// hiddenPart says that all pleas together hide or remove a quarter of an album, and at least one item.
+	// hiddenPart says that all pleas together hide or remove a quarter of an album, and at least one item. Of what
+	// one person has added they take a quarter, or hiddenByOne: otherwise a troll could pad an album to make its quarter larger.
 	hiddenPart = 4
 	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans.
 	maxPleasOfOne = 30
@@ -42,9 +43,9 @@ func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
 	case a.mayRemove(entry):
 		return nil, entity.Errorf(entity.Invalid, "you can remove this item yourself")
 	case pleas.Has(tx, mine):
-		return nil, entity.Errorf(entity.Conflict, "you have asked for this already; if the picture is still there, report the album")
+		return nil, entity.Errorf(entity.Conflict, "you have asked for this already; if the picture is still there, report it")
 	}
-	hides, err := a.believes(tx)
+	hides, err := a.believes(tx, entry)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +66,7 @@ func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
 }
 
 // believes reports whether one more plea of the caller hides its item.
-func (a album) believes(tx *entity.Tx) (bool, error) {
+func (a album) believes(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	all, theirs, hid := 0, 0, 0
 	for key, plea := range pleas.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
 		if all++; key.User == tx.Caller().Number {
@@ -77,14 +78,31 @@ func (a album) believes(tx *entity.Tx) (bool, error) {
 	if theirs >= maxPleasOfOne || all >= maxPleas {
 		return false, entity.Errorf(entity.TooLarge, "there are too many requests about this album; report it to the moderators instead")
 	}
-	rows, gone := a.rows(tx), int(a.Lapsed)
-	for _, one := range rows {
-		if one.Hidden {
-			gone++
+	var whole, uploader loss
+	count := func(by uint32, gone bool) {
+		if whole.count(gone); by == entry.By {
+			uploader.count(gone)
 		}
 	}
-	return hid < hiddenByOne && gone < max(1, (len(rows)+int(a.Lapsed))/hiddenPart), nil
+	for _, one := range a.rows(tx) {
+		count(one.By, one.Hidden)
+	}
+	for _, by := range a.Lapsed {
+		count(by, true)
+	}
+	return hid < hiddenByOne && whole.mayGrow(1) && uploader.mayGrow(hiddenByOne), nil
 }
+
+// A loss says how many of some items pleas have hidden or removed.
+type loss struct{ all, gone int }
+
+func (l *loss) count(gone bool) {
+	if l.all++; gone {
+		l.gone++
+	}
+}
+
+func (l *loss) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenPart) }
 
 // answers reports whether the caller can answer a plea about an item.
 func (a album) answers(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.Moderates }
@@ -173,10 +191,9 @@ func lapse(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, er
 		tx.TellAtUnsigned(key.AppendTo(nil), end, req)
 	case entry.Hidden:
 		row := albums.Edit(tx, album)
-		row.Lapsed++
+		row.Lapsed = append(row.Lapsed, entry.By)
 		albums.Put(tx, album, row)
-		conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
-		answer(tx, key, pb.RemovalPlea_LAPSED)
+		takeOut(tx, key, entry, pb.RemovalPlea_LAPSED)
 	default:
 		showAgain(tx, key)
 		answer(tx, key, pb.RemovalPlea_UNANSWERED)

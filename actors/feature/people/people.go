@@ -62,8 +62,7 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 	if req.Towards != "" {
 		other = v.Person(req.Towards)
 	}
-	account, _ := user.Accounts.Get(v)
-	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: account.GetSuspendedFor() != "" || user.FrozenUntil(v) != 0, Minor: user.Minor(v)}
+	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: user.Suspended(v), Minor: user.Minor(v)}
 	if v.Caller().Ref() == v.Self() { // Only their scheduled messages need it, so a mention does not read this row.
 		own, _ := user.Credentials.Get(v)
 		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()

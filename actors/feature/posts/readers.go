@@ -148,7 +148,7 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{}, nil
 	}
 	if req.Reader == "" { // Nobody who is signed in, so they have blocked nobody.
-		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC}, nil
+		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.Suspended(v)}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
 	switch {

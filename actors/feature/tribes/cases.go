@@ -37,7 +37,7 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 		if all++; c.Accused == about.Accused {
 			theirs++
 		}
-		if c.PlaceId == about.PlaceId && c.Seq == about.Seq && c.EditedAt == about.EditedAt && (c.Seq != 0 || c.Accused == about.Accused) {
+		if c.PlaceId == about.PlaceId && c.Seq == about.Seq && c.ItemId == about.ItemId && c.EditedAt == about.EditedAt && (c.Seq != 0 || c.Accused == about.Accused) {
 			about, id = c.CloneVT(), key.Id
 		}
 	}
@@ -183,9 +183,12 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 	}
 	// A dismissal is not in the admin log, where a moderator would read that they were reported.
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REPORT_DECIDED, UserId: c.Accused, Name: reason})
-	if c.PlaceId == 0 {
+	switch {
+	case c.ItemId != 0:
+		tx.Continue(&pb.RemoveReportedRequest{Seq: c.Seq, ItemId: c.ItemId})
+	case c.PlaceId == 0:
 		conversation.TakeBack(tx, c.Seq)
-	} else {
+	default:
 		tell(tx, c.PlaceId, &pb.RemoveReportedRequest{Seq: c.Seq})
 	}
 	if c.Accused != "" {
@@ -198,7 +201,9 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 
 // removeReported also runs in a group that was detached since: the message was reported while it belonged to the tribe.
 func removeReported(tx *entity.Tx, req *pb.RemoveReportedRequest) (*pb.RemoveReportedResponse, error) {
-	conversation.TakeBack(tx, req.Seq)
+	if req.ItemId == 0 {
+		conversation.TakeBack(tx, req.Seq)
+	}
 	return &pb.RemoveReportedResponse{}, nil
 }
 

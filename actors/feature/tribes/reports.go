@@ -73,6 +73,8 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 		return nil, entity.Errorf(entity.Invalid, "report either a message, by its seq, or a member, by their user_id")
 	case req.PlaceId >= 1<<entity.NumberBits || req.PlaceId == tx.Self().ID:
 		return nil, entity.Errorf(entity.Invalid, "place_id must be the id of a thread or a group, or 0 for a post")
+	case req.ItemId != 0 && (req.Seq == 0 || req.PlaceId != 0):
+		return nil, entity.Errorf(entity.Invalid, "item_id needs the seq of an album, and no place_id")
 	case !isTribe(tx) || info.DissolvedAt != 0:
 		return nil, conversation.NotHere()
 	case req.Seq == 0:
@@ -98,6 +100,9 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 }
 
 func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
+	if req.ItemId != 0 {
+		return copyOfItem(tx, pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId})
+	}
 	if req.PlaceId == 0 {
 		return copyOf(tx, &pb.ReportCase{Kind: pb.ReportCase_POST, Seq: req.Seq})
 	}
@@ -139,9 +144,30 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	return &pb.QuoteReportedResponse{About: about, Content: message.Content}, nil
 }
 
+// copyOfItem returns a case about an item of an album. Its copy is a picture or a film with its caption.
+func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedResponse, error) {
+	entry, err := conversation.AlbumItem(v, key)
+	if err != nil {
+		return nil, err
+	}
+	content := conversation.ContentOf(entry.Item.CloneVT())
+	if film := content.GetVideo(); film != nil {
+		film.Caption = entry.Caption
+	} else {
+		content.GetImage().Caption = entry.Caption
+	}
+	return &pb.QuoteReportedResponse{Content: content, About: &pb.ReportCase{
+		Kind: pb.ReportCase_ALBUM_ITEM, Seq: key.Seq, ItemId: key.Id,
+		Accused: conversation.Name(v, entry.By), EditedAt: entry.EditedAt, Refs: conversation.Files(content),
+	}}, nil
+}
+
 // objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
 func objectOf(v entity.Viewer, about *pb.ReportCase) uint64 {
 	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq, about.EditedAt)
+	if about.ItemId != 0 {
+		what += fmt.Sprint(" item ", about.ItemId)
+	}
 	if about.Seq == 0 {
 		m, _ := conversation.Member(v, about.Accused)
 		what = fmt.Sprint(v.Self().ID, m.GetNumber())

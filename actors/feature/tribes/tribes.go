@@ -79,7 +79,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, Trial: entity.Trial{Values: map[string][]string{
 	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
-	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"},
+	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"}, "item_id": {"0", "0", "0", "1"},
 }}}
 
 // Limits in characters.
@@ -134,7 +134,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 	t, _ := conversation.Tribes.Get(v)
 	resp := &pb.GetTribeResponse{
 		ConversationId: req.ConversationId, Name: info.Name, Description: t.Description, Rules: t.Rules, Tags: t.Tags,
-		Cover: t.Cover, Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
+		Cover: conversation.CoverFor(v), Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
 		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt, OnWeb: conversation.OnWeb(v),
 	}
 	if me == nil {
@@ -369,7 +369,7 @@ func settle(tx *entity.Tx) error {
 
 func shows(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
 	_, _, err := require(v)
-	if t, _ := conversation.Tribes.Get(v); t.GetCover() != nil && t.Cover.Media.Ref == req.Ref {
+	if cover := conversation.CoverFor(v); cover != nil && cover.Media.Ref == req.Ref {
 		return &pb.TribeShowsFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
 	}
 	return &pb.TribeShowsFileResponse{Yes: inCase(v, req.Ref)}, nil

@@ -16,7 +16,7 @@ import { everyPage } from '../store/mine.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { askFor, quietly } from '../tribes/actions.tsx';
+import { askFor, quietly, report } from '../tribes/actions.tsx';
 import { toPost } from '../tribes/parts.tsx';
 import { Audience, complete } from '../tribes/write.tsx';
 import { slideOf, type Album } from './parts.tsx';
@@ -106,6 +106,7 @@ function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
       {album.by === me.value && deed('star', say.asCover, () => { closeSheet(); void post('Albums.Change', { conversation_id, seq, cover_id: of.id }); })}
       {of.may_remove ? deed('bin', say.remove, () => confirm(say.removeAsk, say.removeSays, say.remove, () => void post('Albums.Remove', which)))
         : !album.pleas?.some((p) => p.item_id === of.id) && deed('eye', say.plead, () => agree(say.pleadAsk, say.pleadSays, say.pleadDo, plead))}
+      {of.by !== me.value && !album.page_of && deed('flag', t.report, () => report(which))}
     </p>
   );
 }

@@ -17,7 +17,7 @@ import { say } from './words.ts';
 
 export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) {
   const { conversation_id = 0, seq = 0 } = item;
-  const [{ value: album }] = useAsked<Album>(async () => ({ ...(await call('Albums.Get', { conversation_id, seq })).album, conversation_id, seq }), touches(conversation_id, seq));
+  const [{ value: album }] = useAsked<Album>(async () => ({ ...(await call('Albums.Get', { conversation_id, seq })).album, conversation_id, seq, page_of: item.page_of }), touches(conversation_id, seq));
   const title = album?.title ?? textOf(item.content).text;
   return (
     <div class="album">

@@ -11,7 +11,7 @@ import './albums.css';
 import { say } from './words.ts';
 
 /** An Album knows where it stands. */
-export interface Album extends AlbumView { conversation_id: number; seq: number }
+export interface Album extends AlbumView { conversation_id: number; seq: number; page_of?: string }
 
 /** touches says whether an event may change an album or, without a seq, the albums of a conversation. */
 export const touches = (conversation: number, seq?: number) => (event: Heard) => shifts(event, conversation) || (event.conversation === conversation

@@ -109,8 +109,8 @@ export interface Methods {
   /**
    * Plead says "I am in this picture, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
    * moderators get a notice that names nobody, and answer with Remove or Keep; then the caller gets a notice. Meanwhile the
-   * item is hidden, and without an answer it is removed. But pleas hide at most a quarter of an album, and those of one person
-   * five items: further ones only wait for an answer.
+   * item is hidden, and without an answer it is removed. But pleas hide at most a quarter of an album, of what one
+   * person has added a quarter or five items, and those of one person five items: further ones only wait for an answer.
    */
   'Albums.Plead': [PleadRequest, PleadResponse];
   /** Keep declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
@@ -972,7 +972,7 @@ export interface Methods {
   /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
   'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
-   * Send reports a post, a comment or a message in a group of the tribe that the caller can see, or a member.
+   * Send reports a post, an item of an album, a comment or a message in a group of the tribe that the caller can see, or a member.
    * To report the same again changes nothing.
    */
   'Reports.Send': [SendReportRequest, SendReportResponse];
@@ -7524,6 +7524,8 @@ export interface SendReportRequest {
   reason?: CaseReportReason;
   /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned. */
   text?: string;
+  /** The post is an album, and the report is about this item of it, and about whoever has added that. */
+  item_id?: number;
 }
 
 export type SendReportResponse = Record<string, never>;
@@ -7624,7 +7626,8 @@ export type ReportCaseKind =
   | 'COMMENT'
   /** In a group of the tribe. */
   | 'MESSAGE'
-  | 'PERSON';
+  | 'PERSON'
+  | 'ALBUM_ITEM';
 
 /** A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter. */
 export interface ReportCase {
@@ -7643,6 +7646,8 @@ export interface ReportCase {
   refs?: string[];
   /** Of the message, in Unix milliseconds. After an edit, a report opens another case. */
   edited_at?: number;
+  /** Only of an item of the album at seq. */
+  item_id?: number;
 }
 
 export type CaseReportReason =

@@ -112,7 +112,7 @@ function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = 
   const { kind = 'POST', accused, at = 0 } = about;
   const decide = (remove: boolean, reason?: string) => post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
   const remove = () => askFor({ title: say.removeIt, says: say.removeSays, field: say.reason, most: 500, action: t.remove, done: (reason) => decide(true, reason) });
-  const where = kind === 'POST' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
+  const where = kind === 'POST' || kind === 'ALBUM_ITEM' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
   const pictures = itemsOf(content).flatMap((item) => (item.image ?? item.video?.poster)?.media?.ref ?? []);
   return (
     <article class="card case" aria-label={say.caseOf(authorOf({ by: accused }))}>

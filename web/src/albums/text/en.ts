@@ -44,8 +44,8 @@ export const en = {
     WAITING: 'It waits for an answer. Many pictures are hidden here already, so this one is still shown.',
     REMOVED: 'The picture was removed.',
     LAPSED: 'Nobody has answered, so the picture was removed.',
-    KEPT: 'It was declined, and the picture stays. You can still report the album.',
-    UNANSWERED: 'Nobody has answered, and the picture stays. You can still report the album.',
+    KEPT: 'It was declined, and the picture stays. You can still report it.',
+    UNANSWERED: 'Nobody has answered, and the picture stays. You can still report it.',
   },
 };
 

@@ -191,7 +191,7 @@ export const en = {
   noReportsSays: 'What members report comes here.',
   moreReports: plural('en', { one: '# more report waits.', other: '# more reports wait.' }),
   caseOf: (name: string) => `Report about ${name}`,
-  kinds: { KIND_UNSPECIFIED: '', POST: 'Post', COMMENT: 'Comment', MESSAGE: 'Message', PERSON: 'Member' },
+  kinds: { KIND_UNSPECIFIED: '', POST: 'Post', COMMENT: 'Comment', MESSAGE: 'Message', PERSON: 'Member', ALBUM_ITEM: 'Picture of an album' },
   reportedBy: plural('en', { one: '# report', other: '# reports' }),
   inContext: 'Open',
   removeIt: 'Remove it',

@@ -192,7 +192,7 @@ export const ru: Words = {
   noReportsSays: 'Сюда приходят жалобы участников.',
   moreReports: russian('Ждёт ещё # жалоба.', 'Ждут ещё # жалобы.', 'Ждут ещё # жалоб.'),
   caseOf: (name) => `Жалоба: ${name}`,
-  kinds: { KIND_UNSPECIFIED: '', POST: 'Запись', COMMENT: 'Комментарий', MESSAGE: 'Сообщение', PERSON: 'Участник' },
+  kinds: { KIND_UNSPECIFIED: '', POST: 'Запись', COMMENT: 'Комментарий', MESSAGE: 'Сообщение', PERSON: 'Участник', ALBUM_ITEM: 'Снимок из альбома' },
   reportedBy: russian('# жалоба', '# жалобы', '# жалоб'),
   inContext: 'Открыть',
   removeIt: 'Удалить',

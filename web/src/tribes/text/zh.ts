@@ -192,7 +192,7 @@ export const zh: Words = {
   noReportsSays: '成员的举报会出现在这里。',
   moreReports: chinese('还有 # 条举报待处理。'),
   caseOf: (name) => `关于${name}的举报`,
-  kinds: { KIND_UNSPECIFIED: '', POST: '帖子', COMMENT: '评论', MESSAGE: '消息', PERSON: '成员' },
+  kinds: { KIND_UNSPECIFIED: '', POST: '帖子', COMMENT: '评论', MESSAGE: '消息', PERSON: '成员', ALBUM_ITEM: '相册中的照片' },
   reportedBy: chinese('# 次举报'),
   inContext: '查看',
   removeIt: '删除内容',

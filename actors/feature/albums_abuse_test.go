@@ -1,0 +1,201 @@
+package feature_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// reports reports an item, and returns the open cases.
+func (g *gallery) reports(who entity.Caller, id uint64) []*pb.ReportCaseItem {
+	do[*pb.SendReportResponse](g.server, who, "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id, Reason: 1})
+	return do[*pb.ListReportsResponse](g.server, g.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: g.tribe}).Cases
+}
+
+// forFriends makes another album, which is for the friends of its maker.
+func (g *gallery) forFriends(friends ...entity.Caller) {
+	for _, friend := range friends {
+		g.makeFriends(g.people[1], friend)
+	}
+	g.seq = do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{
+		ConversationId: g.tribe, Title: "Among us", Shared: true, Readers: &pb.Readers{Kind: pb.Readers_FRIENDS},
+	}).Seq
+}
+
+func (g *gallery) makeFriends(a, b entity.Caller) {
+	do[*pb.AskFriendResponse](g.server, b, "Friends.Ask", &pb.AskFriendRequest{UserId: a.User})
+	do[*pb.AskFriendResponse](g.server, a, "Friends.Ask", &pb.AskFriendRequest{UserId: b.User})
+}
+
+// makeMinor makes all people adults but one.
+func (g *gallery) makeMinor(minor entity.Caller) {
+	policy, _ := entity.Profile("baba")
+	g.Policy(policy)
+	for _, p := range g.people {
+		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
+	}
+	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: minor.User, BirthDate: "2011-06-15"})
+}
+
+// fetchesOfTribe reports whether somebody can fetch a cover, or the file of a case.
+func (g *gallery) fetchesOfTribe(who entity.Caller, ref string) bool {
+	return (&gallery{discussion: g.discussion}).fetches(who, ref)
+}
+
+func TestAReportOfAnItemIsAboutItsUploaderAndKeepsThePicture(t *testing.T) {
+	g := newGallery(t, 4)
+	uploader, reporter := g.people[2], g.people[3]
+	g.forFriends(uploader, reporter) // No moderator sees it.
+	g.add(g.people[1], 1)
+	ref := g.add(uploader, 2)
+	all := g.reports(reporter, 2)
+	if len(all) != 1 || all[0].About.Accused != uploader.User || all[0].Content.GetImage().GetCaption() != "canary" || !g.fetchesOfTribe(g.people[0], ref) {
+		t.Fatalf("the cases are %v, want one about the uploader, whose picture the moderator can fetch", all)
+	}
+	g.after(time.Second)
+	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 2, Caption: "worse"})
+	g.reports(reporter, 2)
+	if all = g.reports(reporter, 3); len(all) != 3 {
+		t.Fatalf("another caption and another item make the cases %v, want 3", all)
+	}
+	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: all[0].Id, Remove: true, Reason: "no"})
+	if g.after(time.Minute); g.seen(reporter) != 2 {
+		t.Errorf("the album has %d items, want all but the one that was removed", g.seen(reporter))
+	}
+	do[*pb.RemoveAlbumItemResponse](g.server, uploader, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 3})
+	if g.after(time.Minute); !g.fetchesOfTribe(g.people[0], ref) {
+		t.Error("the uploader has taken the picture out of its case")
+	}
+	for _, c := range all[1:] { // Their items are gone.
+		do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: c.Id, Remove: true, Reason: "no"})
+	}
+	g.after(time.Minute)
+	if files := do[*pb.ListFilesResponse](g.server, uploader, "Files.List", &pb.ListFilesRequest{}).Files; len(files) > 0 || g.seen(reporter) != 1 {
+		t.Errorf("in the end the uploader has the files %v, and the album %d items; want none and 1", files, g.seen(reporter))
+	}
+}
+
+func TestNobodyReportsAnItemThatTheyDoNotSee(t *testing.T) {
+	g := newGallery(t, 4)
+	g.add(g.people[2], 1)
+	do[*pb.BlockResponse](g.server, g.people[2], "Privacy.Block", &pb.BlockRequest{UserId: g.people[3].User})
+	for id := range uint64(2) {
+		if _, err := g.try(g.people[3], "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id + 1, Reason: 1}); err == nil || err.Code != entity.NotFound {
+			t.Errorf("item %d: %v, want not_found", id+1, err)
+		}
+	}
+}
+
+func TestABlockKeepsNoItemFromTheMakerOfItsAlbum(t *testing.T) {
+	g := newGallery(t, 3)
+	maker, troll := g.people[1], g.people[2]
+	g.add(troll, 1)
+	do[*pb.BlockResponse](g.server, troll, "Privacy.Block", &pb.BlockRequest{UserId: maker.User})
+	if _, err := g.try(maker, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1}); err != nil {
+		t.Errorf("the maker cannot remove what everybody sees under their name: %v", err)
+	}
+}
+
+func TestAnAlbumForFewerLeadsNoStrangerToAMinor(t *testing.T) {
+	g := newGallery(t, 5)
+	maker, minor, stranger, friend := g.people[1], g.people[2], g.people[3], g.people[4]
+	g.forFriends(minor, stranger, friend)
+	g.makeFriends(friend, minor)
+	g.add(maker, 1)
+	g.add(friend, 1)
+	ref := g.add(stranger, 1)
+	g.makeMinor(minor)
+	if g.seen(minor) != 2 || g.fetches(minor, ref) || g.seen(friend) != 3 {
+		t.Errorf("the minor sees %d items, and an adult %d; want those of their 2 friends, and 3", g.seen(minor), g.seen(friend))
+	}
+}
+
+func TestTrollsCannotEmptyAnAlbumThatTheyHavePadded(t *testing.T) {
+	g := newGallery(t, 3)
+	g.add(g.people[1], 40)
+	g.add(g.people[2], 460)
+	for i := range 8 {
+		troll := g.signUp(fmt.Sprint("troll", i))
+		for id := 5*i + 1; id <= 5*i+5; id++ {
+			if err := g.plead(troll, id); err != nil {
+				t.Fatal(err)
+			}
+		}
+		g.after(4 * 24 * time.Hour) // Some are gone, and some are hidden.
+	}
+	g.after(8 * 24 * time.Hour)
+	if n := g.seen(g.people[1]) - 460; n != 30 {
+		t.Errorf("%d of the maker's 40 items are left, want 30", n)
+	}
+}
+
+func TestAllPleasOfAnAlbumEndWithinTheSmallestLimits(t *testing.T) {
+	g := newGallery(t, 3)
+	g.add(g.people[2], 500)
+	for i := range 10 {
+		troll := g.signUp(fmt.Sprint("troll", i))
+		for id := 5*i + 1; id <= 5*i+5; id++ {
+			g.plead(troll, id)
+		}
+		for id := 76; id <= 100; id++ {
+			g.plead(troll, id-25*(i%2))
+		}
+	}
+	g.limits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
+	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: g.tribe, UserId: g.people[2].User, DeleteMessages: true})
+	if g.after(time.Minute); g.seen(g.people[0]) != 0 {
+		t.Errorf("the ban has left %d items", g.seen(g.people[0]))
+	}
+}
+
+func TestItemsGoWithTheMakerOfTheirAlbum(t *testing.T) {
+	g := newGallery(t, 3)
+	g.add(g.people[2], 3)
+	g.deleteAccount(g.people[1])
+	g.after(time.Minute)
+	g.after(time.Minute)
+	_, err := g.try(g.people[0], "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq})
+	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; err == nil || g.rowsWith("canary") > 0 || len(files) > 0 {
+		t.Errorf("the album is %v, %d rows have a caption, and the files are %v; want none", err, g.rowsWith("canary"), files)
+	}
+}
+
+func TestNoCaptionGoesAroundTheCheckOfTheTenant(t *testing.T) {
+	g := newGallery(t, 3)
+	g.add(g.people[2], 1)
+	g.limits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
+	for _, text := range []string{"short", "longer than a text may be"} {
+		if _, err := g.try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1, Caption: text}); err == nil {
+			t.Errorf("%q has passed", text)
+		}
+	}
+}
+
+func TestTheWebHasNoCoverOfAMinor(t *testing.T) {
+	g, nobody := newGallery(t, 2), entity.Caller{Tenant: 1, Number: 77}
+	ref := g.add(g.people[0], 0)
+	do[*pb.ChangeTribeResponse](g.server, g.people[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Cover: &ref})
+	shown := func(who entity.Caller) [2]bool {
+		return [2]bool{do[*pb.GetTribeResponse](g.server, who, "Tribes.Get", &pb.GetTribeRequest{ConversationId: g.tribe}).Cover != nil, g.fetchesOfTribe(who, ref)}
+	}
+	adults := shown(nobody)
+	g.makeMinor(g.people[0])
+	if both := [2]bool{true, true}; adults != both || shown(nobody) != [2]bool{} || shown(g.people[1]) != both {
+		t.Errorf("named and fetched on the web: an adult's %v, a minor's %v; by a member: %v", adults, shown(nobody), shown(g.people[1]))
+	}
+}
+
+func TestTheWebHasNothingOfSomebodyWhoIsSuspended(t *testing.T) {
+	g, nobody := newGallery(t, 3), entity.Caller{Tenant: 1, Number: 77}
+	ref := g.add(g.people[2], 1)
+	for _, spammer := range []entity.Caller{g.people[0], g.people[2]} {
+		do[*pb.SuspendUserResponse](g.server, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: spammer.User, Reason: "spam"})
+	}
+	posts := do[*pb.ListPostsResponse](g.server, nobody, "Posts.List", &pb.ListPostsRequest{ConversationId: g.tribe}).Posts
+	if len(posts) != 1 || posts[0].Seq != g.seq || g.seen(nobody) != 0 || g.fetches(nobody, ref) {
+		t.Errorf("the web has the posts %v and %d items, want only the empty album of somebody else", posts, g.seen(nobody))
+	}
+}
