@@ -47,5 +47,5 @@ type Quota struct {
 }
 
 // Spend makes the signals of this Step depend on a quota. If one of its quotas is used up, the host drops them and refuses
-// the command. So the command must not write anything.
+// the command. So the command must not write anything. What is spent before an Ask is spent before anybody is asked.
 func (tx *Tx) Spend(q Quota) { tx.quotas = append(tx.quotas, q) }

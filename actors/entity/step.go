@@ -55,7 +55,7 @@ type Outcome struct {
 	Version uint64 // of the entity's Memory, for Memory.Durable
 	Events  []*Event
 	Signals []*Event
-	Quotas  []Quota // on which the signals depend
+	Quotas  []Quota // on which the signals depend, or the Asks
 	Tells   []*Tell
 	Wake    int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
 	Swept   []Swept
@@ -71,7 +71,12 @@ type Outcome struct {
 // Step runs a command on an entity. The same rows and the same call give the same outcome. If
 // it is refused, nothing changes.
 func (m *Memory) Step(r *Registry, c *Call, turn Turn) Outcome {
-	return m.guard(func() Outcome { return m.step(r, c, turn, nil) })
+	var began *Tx
+	out := m.guard(func() Outcome { return m.step(r, c, turn, func(tx *Tx) { began = tx }) })
+	if out.Asks != nil && began != nil {
+		out.Quotas = began.quotas
+	}
+	return out
 }
 
 // guard turns the panics of a Step into outcomes, so that other entities are not affected.

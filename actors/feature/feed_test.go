@@ -267,7 +267,7 @@ func TestFindingAndRecommendingShareThirtyRequestsAMinute(t *testing.T) {
 	me := s.signUp("reader")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
-		if got := s.callInside(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 30 || got[0].Every != 2*time.Second {
+		if got := s.callInside(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
 			t.Errorf("%s spends %v", method, got)
 		}
 	}
@@ -302,5 +302,37 @@ func TestFeedAndDiscoveryWorkWithTheFewestQueriesThatAPolicyAllows(t *testing.T)
 	picked := do[*pb.RecommendResponse](s, me, "Discovery.Recommend", &pb.RecommendRequest{})
 	if len(feed.Posts) == 0 || !feed.Partial || len(found.Found) != 20 || len(picked.Recommended) == 0 {
 		t.Errorf("%d posts (partial: %v), %d results and %d recommendations", len(feed.Posts), feed.Partial, len(found.Found), len(picked.Recommended))
+	}
+}
+
+// No moderator can see such posts, or delete them.
+func TestAFloodOfPostsForOthersDoesNotStarveAFeed(t *testing.T) {
+	d := newDiscussion(t, 3)
+	for i := range 3000 {
+		kind := []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_FRIENDS}[i%2]
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: &pb.Readers{Kind: kind}})
+		if i == 1500 {
+			d.send(d.people[0], d.tribe, "in between")
+		}
+	}
+	if page := do[*pb.ListFeedResponse](d.server, d.people[2], "Feed.List", &pb.ListFeedRequest{}); len(page.Posts) != 2 || page.Cursor != "" {
+		t.Errorf("the first page has %d posts and the cursor %q; want both posts and the end", len(page.Posts), page.Cursor)
+	}
+}
+
+func TestHiddenCommentsDoNotBreakAFeedUnderTheSmallestPolicy(t *testing.T) {
+	d := newDiscussion(t, 10)
+	for _, p := range d.people[2:] {
+		d.block(d.people[1], p)
+	}
+	for range 10 {
+		d.publish(say("look"))
+		for _, p := range d.people[2:] {
+			d.send(p, d.thread, "well")
+		}
+	}
+	d.limit("query_asks", 200)
+	if page := do[*pb.ListFeedResponse](d.server, d.people[1], "Feed.List", &pb.ListFeedRequest{}); len(page.Posts) != 10 {
+		t.Errorf("the page has %d posts, want 10", len(page.Posts))
 	}
 }

@@ -21,6 +21,7 @@ const (
 type aside struct {
 	answers     entity.Answers
 	rounds      int
+	spent       int             // the number of its quotas that earlier runs have spent
 	until       time.Duration   // by Clock.Elapsed
 	refusal     *entity.Outcome // why the job cannot continue; nil: it can
 	rows, bytes int             // read so far
@@ -88,7 +89,7 @@ type round struct {
 
 // putAside gets the answers for a job while its entity runs others. The job is run again
 // when all answers are there, or when that takes too long.
-func (b *Box) putAside(j *Job, questions []*entity.Question) {
+func (b *Box) putAside(j *Job, spent int, questions []*entity.Question) {
 	c := b.core
 	if j.aside == nil {
 		j.aside = &aside{answers: entity.Answers{}, until: c.Clock.Elapsed() + askFor}
@@ -100,6 +101,7 @@ func (b *Box) putAside(j *Job, questions []*entity.Question) {
 		}
 	}
 	j.aside.rounds++
+	j.aside.spent = max(j.aside.spent, spent)
 	j.aside.rows += b.read.rows
 	j.aside.bytes += b.read.bytes
 	r := &round{box: b, job: j, questions: questions}

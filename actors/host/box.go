@@ -144,12 +144,16 @@ func (b *Box) run(j *Job) bool {
 		seen := out // Taking the address of out would move it to the heap in every call.
 		c.Observe(b, j, turn, &seen)
 	}
-	if out.Asks != nil {
-		b.putAside(j, out.Asks)
-		return false
+	spent := len(out.Quotas)
+	if j.aside != nil {
+		out.Quotas = out.Quotas[min(j.aside.spent, spent):]
 	}
-	if out.Quotas != nil {
+	if len(out.Quotas) > 0 {
 		b.spend(&out)
+	}
+	if out.Asks != nil {
+		b.putAside(j, spent, out.Asks)
+		return false
 	}
 	it := item{box: b, job: j, out: out, at: turn.Now.UnixMilli(), rowsRead: b.read.rows, bytesRead: b.read.bytes}
 	if j.aside != nil {

@@ -20,7 +20,7 @@ func (b *Box) spend(out *entity.Outcome) {
 	now := b.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if b.debts[q.Key]-now > time.Duration(q.Burst-1)*q.Every {
-			out.Reply, out.Signals, out.Err = nil, nil, entity.Errorf(entity.Exhausted, "%s", q.Refusal)
+			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, entity.Errorf(entity.Exhausted, "%s", q.Refusal)
 			return
 		}
 	}

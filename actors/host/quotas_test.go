@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/pb"
 )
 
 func TestQuotasGrantABurstAndThenTheirRate(t *testing.T) {
@@ -29,5 +31,34 @@ func TestQuotasGrantABurstAndThenTheirRate(t *testing.T) {
 	// not, and these refusals cost the third nothing. Then two seconds have passed for the first.
 	if want := [...]int{5, 3, 0, 5, 2}; got != want {
 		t.Errorf("granted = %v, want %v", got, want)
+	}
+}
+
+func TestNoMinuteHasMoreThanThirtySearchesAndARefusedOneReadsNothing(t *testing.T) {
+	reg, err := entity.New(feature.All...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, granted, refused, asked := newNode(t, func(c *Config) { c.Registry = reg }), 0, 0, 0
+	for range 60 {
+		for _, device := range []string{"phone", "laptop"} {
+			ann := n.caller("acme", "ann")
+			ann.Device = device
+			call, _ := reg.NewCall(reg.ByName("Discovery.Find"), ann, &pb.DiscoverRequest{})
+			n.Submit(call, func(r entity.Result) {
+				if r.Err == nil {
+					granted++
+				} else if r.Err.Code == entity.Exhausted {
+					refused++
+				}
+			})
+		}
+		n.run()
+		asked += len(n.queries)
+		n.settle()
+		n.elapsed += time.Second
+	}
+	if granted < 29 || granted > 30 || refused != 120-granted || asked != granted {
+		t.Errorf("of 120 searches %d were granted, %d refused, and %d have read the directory", granted, refused, asked)
 	}
 }

@@ -47,7 +47,7 @@ func listingAt(v entity.Viewer, seq uint64) *listing {
 
 func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error) {
 	l := listingAt(v, req.Seq)
-	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) {
+	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) || l.host != "" && !isFit(v, l.host) {
 		return nil, errNotListed()
 	}
 	if req.Seq != 0 {

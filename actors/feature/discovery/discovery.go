@@ -63,9 +63,15 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}
 
+var offered = entity.NewSwitch("discovery", true, entity.Setting[bool]{
+	In: map[string]bool{"easemob": false},
+	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. " +
+		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
+
 var perMinute = entity.NewCount("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 1, Most: 100_000,
 	In:    map[string]int{"bench": 100_000},
-	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. 30: enough for a person, and slow for whoever copies the directory."})
+	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
+		"30: enough for a person, and slow for whoever copies the directory."})
 
 const (
 	// maxFound is the number of results in a page.
@@ -75,7 +81,7 @@ const (
 )
 
 func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) {
-	if err := user.RequireSelf(tx); err != nil {
+	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
 	if user.Minor(tx) && (req.District != "" || req.Kind == pb.Discovered_GATHERING || req.Kind == pb.Discovered_PAGE) {
@@ -85,12 +91,20 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.Minor(tx)})
 }
 
-func spend(tx *entity.Tx) {
-	most := perMinute.Of(tx)
-	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most), Burst: most, Refusal: "you have searched very often; wait a few seconds"})
+func requireOffered(tx *entity.Tx) error {
+	if !offered.Of(tx) {
+		return entity.Errorf(entity.Unsupported, "discovery is not offered here")
+	}
+	return user.RequireSelf(tx)
 }
 
-// gather goes by the places of entries, which are keyed hashes. So a cursor says nothing of a hit that the caller may not see.
+// spend divides the limit between the burst and the rate, because the first minute after a rest has both.
+func spend(tx *entity.Tx) {
+	most := perMinute.Of(tx)
+	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most-most/2), Burst: max(1, most/2), Refusal: "you have searched very often; wait a few seconds"})
+}
+
+// gather goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
 func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
 	s, err := parseSought(req.Sought)
 	if err != nil {
@@ -108,23 +122,29 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 		kinds = append(kinds, pb.Discovered_PAGE)
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind pb.Discovered_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
-	hits, through := hitsOf(v, s, kinds, after[0], readAtOnce)
+	var resp *pb.DiscoverResponse
+	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readAtOnce bounds it, at more queries than the smallest policy has.
+	return resp, nil
+}
+
+func pageOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64) *pb.DiscoverResponse {
+	hits, through := hitsOf(v, s, kinds, after, readAtOnce)
 	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
-	for i, hit := range hits {
+	for _, hit := range hits {
 		found := read(v, hit.What, s.DiscoverRequest)
 		if found == nil {
 			continue
 		}
 		if len(resp.Found) == limit || entity.Weight(resp) > entity.MaxPageBytes/2 {
-			through = hits[i-1].Place
+			through = after
 			break
 		}
-		resp.Found = append(resp.Found, found)
+		resp.Found, after = append(resp.Found, found), hit.Place
 	}
 	if through != 0 {
 		resp.Cursor = entity.Cursor(through)
 	}
-	return resp, nil
+	return resp
 }
 
 // hitsOf returns the first hits of all shelves after a place, and the place after which there may be more, or 0.

@@ -11,8 +11,8 @@ import (
 // reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxKeys hashes.
 const reviewedAtOnce = 20
 
-// gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags and the
-// rank of its tribe.
+// gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags of
+// its tribe, and its rank only if an admin has announced it: anybody can join the largest tribe.
 func gatheringListing(v entity.Viewer, seq uint64) *listing {
 	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
 	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.Stands(v, seq) {
@@ -24,7 +24,11 @@ func gatheringListing(v entity.Viewer, seq uint64) *listing {
 		return nil
 	}
 	words := conversation.Words(post.Body.(*pb.MessageSent).Content)
-	return &listing{kind: pb.Discovered_GATHERING, holder: post.By, members: tribe.members, text: words, tags: tribe.tags, area: g.Area}
+	l := &listing{kind: pb.Discovered_GATHERING, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: g.Area}
+	if organiser, _ := conversation.Member(v, post.By); organiser.GetRole() >= pb.Role_ADMIN {
+		l.members = tribe.members
+	}
+	return l
 }
 
 func showGathering(v *entity.View, seq uint64) (*pb.Discovered, error) {

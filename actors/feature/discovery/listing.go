@@ -28,6 +28,7 @@ const (
 type listing struct {
 	kind    pb.Discovered_Kind
 	holder  string // user id of whoever answers for it
+	host    string // of a gathering: that of the owner of its tribe
 	members uint32
 	name    string
 	text    string
@@ -41,7 +42,7 @@ func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, me
 
 // keys returns where a listing belongs, which may be nil. All of one holder are on one shelf, which can count them.
 func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
-	if l == nil {
+	if l == nil || !offered.Of(v) {
 		return &pb.ShelfKeys{}
 	}
 	all, seen := []uint64{}, map[string]bool{}
@@ -180,7 +181,7 @@ var shelved = entity.TableBy[pb.ShelvedKey]()
 // shelve tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
 func shelve(tx *entity.Tx, what *pb.Findable, l *listing) {
 	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
-	if l != nil {
+	if len(keys.Keys) > 0 {
 		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys))}
 	}
 	old, _ := shelved.Get(tx, key)
@@ -192,7 +193,7 @@ func shelve(tx *entity.Tx, what *pb.Findable, l *listing) {
 			tx.Tell(entity.Name(tx.Self().Tenant, shelfName(shelf)), &pb.FileOnShelfRequest{Shelf: shelf, What: what})
 		}
 	}
-	if l == nil {
+	if len(keys.Keys) == 0 {
 		shelved.Delete(tx, key)
 	} else {
 		shelved.Put(tx, key, row)

@@ -9,7 +9,7 @@ import (
 )
 
 // Nobody's name is in the directory unless they have chosen that.
-var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself")
+var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", offered)
 
 // pageListing returns the listing of the user's page, or nil. It has only what everybody may see.
 func pageListing(v entity.Viewer) *listing {
@@ -18,10 +18,12 @@ func pageListing(v entity.Viewer) *listing {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
-	follows, _ := user.Follows.Get(v)
-	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, members: follows.GetFollowers(), name: nameOf(profile)}
+	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile)}
 	if user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
 		l.text = profile.GetBio()
+	}
+	if follows, ok := user.Follows.Get(v); ok && user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_FOLLOWS).Allowed {
+		l.members = follows.Followers // The order and the cursors show its rank.
 	}
 	return l
 }

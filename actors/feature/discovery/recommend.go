@@ -11,7 +11,7 @@ import (
 // Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
 // something that the person has chosen themselves, and its reason is that search.
 
-var recommending = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests")
+var recommending = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", offered)
 
 const (
 	maxDismissed = 500
@@ -40,7 +40,7 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 }
 
 func requireConsent(tx *entity.Tx) error {
-	if err := user.RequireSelf(tx); err != nil {
+	if err := requireOffered(tx); err != nil {
 		return err
 	}
 	if !user.Consented(tx, recommending) || user.Minor(tx) {

@@ -23,6 +23,10 @@ const (
 	maxPosts = 20
 	// lookedAtOnce bounds the posts that a page looks at to find those for its reader.
 	lookedAtOnce = 100
+	// After missedInARow posts of a place that are not for the reader, a page leaps over the next such posts. That counts as
+	// leapCounts looks, so a page passes about 4,000 of them.
+	missedInARow = 3
+	leapCounts   = 4
 	// maxPlaces bounds the places of a feed. 1,000: about 30 ms.
 	maxPlaces = 1000
 )
@@ -54,24 +58,49 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 		}
 	}
 	slices.SortFunc(next, earliestFirst)
-	// Each post asks up to ten times: for itself, its author, its comments and theirs, and for what follows it.
-	left, limit := min(lookedAtOnce, entity.QueryAsks.Of(v)/20), int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
-	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
-		last, next = next[len(next)-1], next[:len(next)-1]
-		// After an error it is not for them, or the place is damaged. The others can be read.
-		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.place, Seq: last.seq}); err == nil {
-			add(v, resp, got.Post)
-			bytes += entity.Weight(got.Post)
-		}
-		if s := following(v, last.place, last); s.seq != 0 {
-			i, _ := slices.BinarySearchFunc(next, s, earliestFirst)
-			next = slices.Insert(next, i, s)
-		}
-	}
+	limit := int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
+	v.Unlimited(func() { last, next = fill(v, resp, next, limit) }) // Hidden comments and posts ask more often than a page can foresee.
 	if resp.Partial = !all; len(next) > 0 {
 		resp.Cursor = entity.JoinCursor(uint64(last.at), last.place, last.seq)
 	}
 	return resp, nil
+}
+
+// fill adds posts to a page. It returns the last spot at which it has looked, and those that are left.
+func fill(v *entity.View, resp *pb.ListFeedResponse, next []spot, limit int) (last spot, rest []spot) {
+	// A usual post asks up to ten times: for itself, its author, its comments and theirs, and for what follows it.
+	left, missed := min(lookedAtOnce, entity.QueryAsks.Of(v)/20), map[uint64]int{}
+	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
+		last, next = next[len(next)-1], next[:len(next)-1]
+		from := last
+		// After an error it is not for them, or the place is damaged. The others can be read.
+		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.place, Seq: last.seq}); err == nil {
+			add(v, resp, got.Post)
+			bytes, missed[last.place] = bytes+entity.Weight(got.Post), 0
+		} else if missed[last.place]++; missed[last.place] >= missedInARow {
+			from.seq, left = leap(v, last), left-leapCounts
+		}
+		if s := following(v, last.place, from); s.seq != 0 {
+			i, _ := slices.BinarySearchFunc(next, s, earliestFirst)
+			next = slices.Insert(next, i, s)
+		}
+	}
+	return last, next
+}
+
+// leap returns the seq before which a place goes on for the caller, after up to 200 posts that are not for them.
+func leap(v *entity.View, from spot) uint64 {
+	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.place, Cursor: entity.Cursor(from.seq), Limit: 1})
+	if err != nil {
+		return from.seq
+	}
+	if len(list.Posts) > 0 {
+		return list.Posts[0].Seq + 1
+	}
+	if before, ok := entity.SplitCursor(list.Cursor, 1); ok {
+		return before[0]
+	}
+	return 1 // There is none.
 }
 
 func parseCursor(cursor string) (spot, error) {

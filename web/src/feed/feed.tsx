@@ -10,6 +10,7 @@ import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { shifts, useHeard, useListed } from '../tribes/asked.ts';
+import { discovers } from '../tribes/offers.ts';
 import { keyOf } from '../tribes/own.ts';
 import { Edge, Nothing, TribeFace, type Rights } from '../tribes/parts.tsx';
 import { Kept } from '../tribes/post.tsx';
@@ -55,7 +56,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
           ))}
           {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />}
           {ended && (posts.length ? <p class="small faint the-end">{say.theEnd}</p> : !tribes.value.length ? <Welcome />
-            : <Nothing icon="write" title={say.quiet} says={say.quietSays}><a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a></Nothing>)}
+            : <Nothing icon="write" title={say.quiet} says={say.quietSays}>{discovers.value && <a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a>}</Nothing>)}
           <Edge page={list?.page} more={more} />
         </div></div></div>
       </Layers>

@@ -4,7 +4,7 @@ import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { t } from '../text/all.ts';
 import { activity } from '../tribes/activity.ts';
-import { streams, type Stream } from '../tribes/tribes.tsx';
+import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import './feed.css';
 
@@ -13,7 +13,7 @@ export const Top = ({ at }: { at: Stream }) => (
   <header class="bar streams">
     <h1 class="who grow"><span class="cut">{ofTribes.streams[at]}</span></h1>
     <nav class="tabs grow" aria-label={t.whatToShow}>
-      {(Object.keys(streams) as Stream[]).map((to) => <a key={to} href={toTribe(to)} aria-current={to === at ? 'page' : undefined}>{ofTribes.streams[to]}</a>)}
+      {offeredStreams().map((to) => <a key={to} href={toTribe(to)} aria-current={to === at ? 'page' : undefined}>{ofTribes.streams[to]}</a>)}
     </nav>
     <a class="icon to-all" href={toTribe('all')} aria-label={ofTribes.yourTribes} title={ofTribes.yourTribes}><Icon name="tribes" />{activity.value.some((n) => n.unread) && <span class="badge dot" />}</a>
   </header>

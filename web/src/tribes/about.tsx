@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { GetTribeResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
+import { discovers } from './offers.ts';
 import { Cover, later } from './parts.tsx';
 import { say } from './words.ts';
 
@@ -15,7 +16,7 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
       {cover && <Cover tribe={tribe} />}
       <div>
         {description && <p class="prosaic">{description}</p>}
-        {tags && <p class="topics">{tags.map((tag) => <a key={tag} class="chip" href={toTribe('discover', tag)}><span class="cut" dir="auto">{tag}</span></a>)}</p>}
+        {tags && <p class="topics">{tags.map((tag) => <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}><span class="cut" dir="auto">{tag}</span></a>)}</p>}
         <p class="fact small"><Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small /><span>{say.visibilitySays[visibility]}</span></p>
         {home && <p class="fact small"><Icon name="place" small /><span aria-live="polite">{middle.value ? say.homeAround(middle.value)
           : <button class="further" onClick={() => later(import('./home.ts'), (m) => { middle.value = m.middleOf(home); })}>{say.showHome}</button>}</span></p>}

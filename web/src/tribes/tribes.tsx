@@ -13,6 +13,7 @@ import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
 import { number, t } from '../text/all.ts';
 import { activity } from './activity.ts';
+import { discovers } from './offers.ts';
 import { cards } from './own.ts';
 import { later, TribeFace } from './parts.tsx';
 import { say } from './words.ts';
@@ -22,6 +23,7 @@ export type List = keyof typeof lists;
 
 export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe' } as const;
 export type Stream = keyof typeof streams;
+export const offeredStreams = (): Stream[] => (discovers.value ? Object.keys(streams) as Stream[] : ['feed']);
 
 const found = () => later(import('./found.tsx'), (m) => m.found());
 
@@ -34,8 +36,8 @@ export function Tribes() {
       <Home at={first} />
       {first === 'of' && part ? <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
         : Object.hasOwn(lists, first) ? <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
-          : first === 'discover' ? <Lazy key={first} load={() => import('../feed/discover.tsx')} what="Discover" props={{ tag: part || undefined }} />
-            : first === 'recommended' ? <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
+          : first === 'discover' && discovers.value ? <Lazy key={first} load={() => import('../feed/discover.tsx')} what="Discover" props={{ tag: part || undefined }} />
+            : first === 'recommended' && discovers.value ? <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
               : first === 'all' ? <section class="talk empty"><Welcome /></section>
                 : <Lazy key="feed" load={() => import('../feed/feed.tsx')} what="Feed" props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }} />}
     </>
@@ -50,7 +52,7 @@ export function Home({ at }: { at?: string }) {
       <header class="bar"><h1 class="grow">{t.tribes}</h1><button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}><Icon name="plus" /></button></header>
       <div class="scroll">
         <nav class="menu streaming" aria-label={say.streamsTitle}>
-          {(Object.keys(streams) as Stream[]).map((to) => <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}><Icon name={streams[to]} /><span class="grow cut">{say.streams[to]}</span></a>)}
+          {offeredStreams().map((to) => <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}><Icon name={streams[to]} /><span class="grow cut">{say.streams[to]}</span></a>)}
         </nav>
         {tribes.value.length ? <ul class="dialogs" {...oneStop}>{tribes.value.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}</ul>
           : <><p class="small soft none-yet">{say.noTribes}</p><div class="on-phone"><Welcome /></div></>}
@@ -92,7 +94,7 @@ export function Welcome() {
       <h2>{some ? say.chooseTribe : say.findPeople}</h2>
       <p class="soft">{say.whatATribeIs}</p>
       <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>{say.found}</button>
-      <a class="button" href={toTribe('discover')}>{say.findTribes}</a>
+      {discovers.value && <a class="button" href={toTribe('discover')}>{say.findTribes}</a>}
       {!some && <p class="small faint">{say.orByLink}</p>}
     </div>
   );
