@@ -1,0 +1,1 @@
+export{t as subscribe}from"./calendar-ClaSgQ1x.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./changes-ak970M-9.js";

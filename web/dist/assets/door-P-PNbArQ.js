@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./door-CxpZY_9o.js";

@@ -1,1 +1,0 @@
-import{n as e,s as t}from"./h3-js.es-C3lBGHZF.js";import{o as n}from"./locate-CrPa9poI.js";var r=6;async function i(){let{latitude:e,longitude:i}=await n();return t(e,i,r)}var a=t=>e(t).map(e=>e.toFixed(2)).join(`, `);export{i as here,a as middleOf};

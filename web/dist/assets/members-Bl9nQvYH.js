@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-EZDe6vrU.js";import{t}from"./group-rynvGbDh.js";import{tn as n}from"./first-C3LpBDqx.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as Outside,n as asDialog}from"./outside-BF-Iz-mV.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-DTA18EH4.js";

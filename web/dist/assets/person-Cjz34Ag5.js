@@ -1,0 +1,1 @@
+export{t as Person}from"./person-IqYr00Wj.js";

@@ -1,1 +1,0 @@
-import{Nt as e,it as t,mt as n,tn as r}from"./first-C3LpBDqx.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(e,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:n(i)}),r(`p`,{class:`small soft`,children:t(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,0 +1,1 @@
+export{t as translated}from"./refusals-DFQPVYOd.js";

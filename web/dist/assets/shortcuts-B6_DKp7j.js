@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./shortcuts-DN5RJp6U.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-txEYW926.js";

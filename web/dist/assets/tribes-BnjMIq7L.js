@@ -1,1 +1,0 @@
-export{t as Home,n as Tribes,r as Unread,i as cardOf}from"./tribes-I8q0a9_m.js";

@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-CmWSW6L4.js";import{Fr as n}from"./first-C3LpBDqx.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-CUhmelxp.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-GYJvztEO.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-BUaEuM79.js`),[])}),`./text/${t}.ts`,3));export{r as t};

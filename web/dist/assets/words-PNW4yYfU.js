@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-CmWSW6L4.js";import{Fr as n}from"./first-C3LpBDqx.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-BHlw3l1y.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-DB8_jadg.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-nlG3u9Wz.js`),[])}),`./text/${t}.ts`,3));export{r as t};
