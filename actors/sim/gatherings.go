@@ -290,6 +290,10 @@ func (d *driver) rush() {
 	for _, user := range all[1:] {
 		d.planOneOf(user, &pb.GetGatheringRequest{ConversationId: id, Seq: seq}, &pb.ListGatheringsRequest{ConversationId: id}, &pb.MyGatheringsRequest{})
 	}
+	d.planOneOf(all[1], &pb.GatheringPeopleRequest{ConversationId: id, Seq: seq}, &pb.DownloadGatheringRequest{ConversationId: id, Seq: seq})
+	if d.one(8) {
+		d.planOneOf(t.said[seq].by, &pb.CancelGatheringRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
+	}
 }
 
 // unrushed returns the seq of the last gathering to which the driver has not sent everybody twice, or 0.

@@ -69,7 +69,7 @@ var offered = entity.NewSwitch("discovery", true, entity.Setting[bool]{
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
 
 var perMinute = entity.NewCount("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 1, Most: 100_000,
-	In:    map[string]int{"bench": 100_000},
+	In: map[string]int{"bench": 100_000},
 	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
 		"30: enough for a person, and slow for whoever copies the directory."})
 
