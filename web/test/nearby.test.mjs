@@ -160,7 +160,11 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await ann.finds('never on a map');
   await ann.page.getByRole('link', { name: 'Chats' }).click();
   await ann.context.setGeolocation(nextDoor);
-  await until(false, async () => { await ann.passes(15); return isShown(ann); });
+  let passed = 0;
+  await until(false, async () => { // Not at each look, or the clock of the page would run days ahead while it waits.
+    if (Date.now() - passed > 5000) { passed = Date.now(); await ann.passes(15); }
+    return isShown(ann);
+  });
   await ann.finds('one of your private places');
 
   await ann.page.locator('[href="#/nearby"]').click();
