@@ -58,6 +58,8 @@ var imports = map[string]string{
 	"gateway/showcase":            "actors/entity actors/pb actors/conversation geo policies",
 	"gateway/files":               "actors/entity actors/pb gateway/keyfile gateway/limit gateway/media gateway/outbound storage/objects",
 	"gateway/outbound":            "actors/entity actors/pb gateway/wire",
+	"gateway/models":              "gateway/keyfile gateway/outbound",
+	"gateway/models/standin":      "gateway/models",
 	"gateway/push":                "actors/entity actors/pb gateway/keyfile gateway/outbound policies",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
 	"gateway/monitor":             "actors/entity gateway/keyfile",

@@ -1,0 +1,340 @@
+package models
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// A Message is one turn of a chat, as the API spells it.
+type Message struct {
+	Role       string     `json:"role"` // system, user, assistant or tool
+	Content    string     `json:"content"`
+	ToolCalls  []ToolCall `json:"tool_calls,omitempty"`   // of an assistant
+	ToolCallID string     `json:"tool_call_id,omitempty"` // of a tool: the call that this answers
+}
+
+// A ToolCall is a model's wish that a function be called.
+type ToolCall struct {
+	ID       string       `json:"id"`
+	Type     string       `json:"type"` // function
+	Function FunctionCall `json:"function"`
+}
+
+// A FunctionCall names a function. Its arguments should be JSON, but a model may write anything.
+type FunctionCall struct {
+	Name      string `json:"name"`
+	Arguments string `json:"arguments"`
+}
+
+// A Tool is a function that a model may ask for.
+type Tool struct {
+	Type     string   `json:"type"` // function
+	Function Function `json:"function"`
+}
+
+// A Function describes a Tool.
+type Function struct {
+	Name        string          `json:"name"`
+	Description string          `json:"description,omitempty"`
+	Parameters  json.RawMessage `json:"parameters,omitempty"` // a JSON schema
+	Strict      *bool           `json:"strict,omitempty"`
+}
+
+// A Request is a question with all that the model gets to know. Nothing else leaves, but the model's name and the key.
+type Request struct {
+	Messages  []Message `json:"messages"`
+	MaxTokens int       `json:"max_tokens,omitempty"`
+
+	Tools             []Tool          `json:"tools,omitempty"`
+	ToolChoice        json.RawMessage `json:"tool_choice,omitempty"`
+	ParallelToolCalls *bool           `json:"parallel_tool_calls,omitempty"`
+	ResponseFormat    json.RawMessage `json:"response_format,omitempty"`
+	Temperature       *float64        `json:"temperature,omitempty"`
+	TopP              *float64        `json:"top_p,omitempty"`
+	FrequencyPenalty  *float64        `json:"frequency_penalty,omitempty"`
+	PresencePenalty   *float64        `json:"presence_penalty,omitempty"`
+	Seed              *int64          `json:"seed,omitempty"`
+	Stop              []string        `json:"stop,omitempty"`
+}
+
+// A Result is what is known of an answer besides its text.
+type Result struct {
+	// Finish is stop, length, tool_calls or content_filter. It is empty if there is an error.
+	Finish string
+	// The tokens are those that the server has counted. If it has not, or the answer was cut off, they are estimated.
+	PromptTokens, CompletionTokens int
+	ToolCalls                      []ToolCall
+}
+
+// The values of Result.Finish.
+const (
+	FinishStop     = "stop"
+	FinishLength   = "length"
+	FinishTools    = "tool_calls"
+	FinishFiltered = "content_filter"
+)
+
+const (
+	// maxToolCalls bounds the calls of tools in one answer.
+	maxToolCalls = 32
+	// leastEventBytes is the limit of one event of a stream, unless a whole answer needs more: JSON can make
+	// escapedBytes of one byte of text.
+	leastEventBytes = 1 << 20
+	escapedBytes    = 6
+	// firstLineBytes is the buffer with which a stream begins. The usual piece has 250 bytes.
+	firstLineBytes = 1 << 10
+	// thoughtFactor times Limits.Bytes bounds what a model thinks aloud. That counts as progress, and is not passed on.
+	thoughtFactor = 8
+	// bytesPerToken is for estimates; maxTokens bounds what a server may claim.
+	bytesPerToken = 4
+	maxTokens     = 1 << 24
+	// lingerTime bounds the wait for the end of the response after the answer has ended. Without that end, the
+	// connection cannot be used again.
+	lingerTime = 50 * time.Millisecond
+)
+
+// Chat asks the model, and passes each piece of its answer to write: never empty, and always valid UTF-8. An error of
+// write ends the answer and is returned; so is the cause of ctx. The time that write takes does not count as silence.
+// The Result has the tokens also if there is an error.
+func (c *Client) Chat(ctx context.Context, req Request, write func(text string) error) (Result, error) {
+	body, err := json.Marshal(struct {
+		Model string `json:"model,omitempty"`
+		Request
+		Stream  bool            `json:"stream"`
+		Options json.RawMessage `json:"stream_options"`
+	}{c.model, req, true, json.RawMessage(`{"include_usage":true}`)})
+	if err != nil {
+		return Result{}, errors.New("the request to the model cannot be encoded") // The original error may quote it.
+	}
+	ctx, stop := context.WithTimeoutCause(ctx, c.limits.Total, ErrTooLong)
+	defer stop()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	a := &answer{limits: c.limits, write: write, asked: len(body), silence: time.AfterFunc(c.limits.Silence, func() { cancel(ErrSilent) })}
+	defer a.silence.Stop()
+	resp, err := c.post(ctx, "/chat/completions", "application/json", bytes.NewReader(body), len(body))
+	if err != nil {
+		return Result{}, err
+	}
+	defer resp.Body.Close()
+	return a.end(a.read(ctx, resp))
+}
+
+// An answer is the state of one reply that is being read.
+type answer struct {
+	limits  Limits
+	write   func(string) error
+	silence *time.Timer
+	asked   int // bytes of the request
+
+	text    mender
+	size    int // bytes of text and of calls so far
+	thought int // bytes
+	calls   []*call
+	result  Result
+}
+
+// A call is a ToolCall that arrives in pieces.
+type call struct {
+	index     int
+	id, name  string
+	arguments []byte
+	mender    mender
+}
+
+// A chunk is one event of a stream, or a whole reply.
+type chunk struct {
+	Choices []struct {
+		Index   int    `json:"index"`
+		Delta   delta  `json:"delta"`
+		Message *delta `json:"message"`
+		Finish  string `json:"finish_reason"`
+	} `json:"choices"`
+	Usage *struct {
+		Prompt     int `json:"prompt_tokens"`
+		Completion int `json:"completion_tokens"`
+	} `json:"usage"`
+	Error any `json:"error"`
+}
+
+type delta struct {
+	Content   quoted `json:"content"`
+	Refusal   quoted `json:"refusal"`
+	Reasoning quoted `json:"reasoning"`
+	Thought   quoted `json:"reasoning_content"`
+	ToolCalls []struct {
+		Index    *int   `json:"index"`
+		ID       string `json:"id"`
+		Function struct {
+			Name      string `json:"name"`
+			Arguments quoted `json:"arguments"`
+		} `json:"function"`
+	} `json:"tool_calls"`
+}
+
+// read reads a stream, or the whole reply of a server that does not stream.
+func (a *answer) read(ctx context.Context, resp *http.Response) error {
+	most := a.limits.eventBytes()
+	kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // A broken type is none of the two.
+	switch kind {
+	case "text/event-stream":
+		return a.stream(ctx, resp.Body, most)
+	case "application/json":
+		var whole chunk
+		if err := decode(ctx, resp.Body, most, &whole); err != nil {
+			return err
+		}
+		if whole.Error == nil && (len(whole.Choices) == 0 || whole.Choices[0].Message == nil) {
+			return malformed("has no answer")
+		}
+		return a.take(&whole)
+	}
+	return malformed("is neither a stream of events nor JSON")
+}
+
+// stream reads server-sent events until the last one.
+func (a *answer) stream(ctx context.Context, body io.Reader, most int) error {
+	lines := bufio.NewScanner(body)
+	lines.Buffer(make([]byte, firstLineBytes), most)
+	var data []byte
+	for lines.Scan() && ctx.Err() == nil {
+		line := bytes.TrimPrefix(lines.Bytes(), []byte("\xef\xbb\xbf"))
+		value, isData := bytes.CutPrefix(line, []byte("data:"))
+		switch value = bytes.TrimSpace(value); {
+		case isData && string(value) == "[DONE]" && len(data) == 0:
+			a.silence.Reset(lingerTime)
+			_, _ = io.CopyN(io.Discard, body, firstLineBytes) // The answer is complete in any case.
+			return nil
+		case isData && len(data)+len(value) >= most:
+			return malformed("has a piece that is too large")
+		case isData && len(value) > 0:
+			data = append(append(data, value...), '\n')
+		case len(line) == 0 && len(data) > 0:
+			var c chunk
+			if json.Unmarshal(data, &c) != nil {
+				return malformed("has a piece that is not the JSON of the OpenAI API")
+			}
+			if err := a.take(&c); err != nil {
+				return err
+			}
+			data = data[:0]
+		}
+	}
+	switch {
+	case a.result.Finish != "": // Only the count of tokens is missing.
+		return nil
+	case errors.Is(lines.Err(), bufio.ErrTooLong):
+		return malformed("has a piece that is too large")
+	}
+	return ended(ctx, brokenOff())
+}
+
+// take adds a chunk to the answer. Only a chunk that adds something ends the silence.
+func (a *answer) take(c *chunk) error {
+	if c.Error != nil {
+		return &Failure{Status: http.StatusOK, Passing: true, reason: "it reported an error in its reply"}
+	}
+	if u := c.Usage; u != nil {
+		a.result.PromptTokens, a.result.CompletionTokens = min(max(u.Prompt, 0), maxTokens), min(max(u.Completion, 0), maxTokens)
+	}
+	before := a.size + a.thought
+	for _, choice := range c.Choices {
+		if choice.Index != 0 {
+			continue
+		}
+		d := cmp.Or(choice.Message, &choice.Delta)
+		if a.thought += len(d.Reasoning) + len(d.Thought); a.thought > thoughtFactor*a.limits.Bytes {
+			return ErrTooLarge
+		}
+		if err := a.say(a.text.add(d.Content) + a.text.add(d.Refusal)); err != nil {
+			return err
+		}
+		if err := a.collect(d); err != nil {
+			return err
+		}
+		a.result.Finish = cmp.Or(a.result.Finish, choice.Finish)
+	}
+	if a.size+a.thought > before {
+		a.silence.Reset(a.limits.Silence)
+	}
+	return nil
+}
+
+// say writes as much of a text as the limit allows.
+func (a *answer) say(text string) error {
+	fits := Clip(text, a.limits.Bytes-a.size)
+	if fits != "" {
+		a.size += len(fits)
+		a.silence.Stop()
+		if err := a.write(fits); err != nil {
+			return err
+		}
+	}
+	if len(fits) < len(text) {
+		return ErrTooLarge
+	}
+	return nil
+}
+
+// collect adds the pieces of calls. A server that does not number them sends each call whole.
+func (a *answer) collect(d *delta) error {
+	for _, piece := range d.ToolCalls {
+		index := len(a.calls)
+		if piece.Index != nil {
+			index = *piece.Index
+		}
+		at := slices.IndexFunc(a.calls, func(c *call) bool { return c.index == index })
+		if at < 0 {
+			at, a.calls = len(a.calls), append(a.calls, &call{index: index})
+		}
+		c := a.calls[at]
+		a.size -= len(c.id) + len(c.name) + len(c.arguments)
+		c.id, c.name = cmp.Or(c.id, piece.ID), cmp.Or(c.name, piece.Function.Name)
+		c.arguments = append(c.arguments, c.mender.add(piece.Function.Arguments)...)
+		a.size += len(c.id) + len(c.name) + len(c.arguments)
+		if a.size > a.limits.Bytes || len(a.calls) > maxToolCalls {
+			return ErrTooLarge
+		}
+	}
+	return nil
+}
+
+// end returns the result of an answer whose reading has ended with err.
+func (a *answer) end(err error) (Result, error) {
+	if err == nil {
+		err = a.say(a.text.rest())
+	}
+	r := Result{
+		PromptTokens:     cmp.Or(a.result.PromptTokens, estimate(a.asked)),
+		CompletionTokens: cmp.Or(a.result.CompletionTokens, estimate(a.size+a.thought)),
+	}
+	if err != nil {
+		return r, err
+	}
+	for i, c := range a.calls {
+		r.ToolCalls = append(r.ToolCalls, ToolCall{cmp.Or(c.id, fmt.Sprint("call_", i)), "function", FunctionCall{c.name, string(c.arguments)}})
+	}
+	switch r.Finish = a.result.Finish; {
+	case r.Finish == FinishLength, r.Finish == FinishFiltered:
+	case len(r.ToolCalls) > 0:
+		r.Finish = FinishTools
+	default:
+		r.Finish = FinishStop
+	}
+	return r, nil
+}
+
+func estimate(bytes int) int { return (bytes + bytesPerToken - 1) / bytesPerToken }
+
+// eventBytes bounds one event of a stream, and a whole reply.
+func (l Limits) eventBytes() int { return max(leastEventBytes, (escapedBytes+1)*l.Bytes) }
