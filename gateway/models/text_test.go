@@ -1,0 +1,32 @@
+package models
+
+import (
+	"encoding/json"
+	"testing"
+	"unicode/utf8"
+)
+
+// FuzzPieces checks that a text is valid wherever it is split, and the same as package json makes of the whole.
+func FuzzPieces(f *testing.F) {
+	f.Add(`a\ud83d`, `\ude00\n\"\/\u00e9`)
+	f.Add("\xe4\xb8", "\x96")
+	f.Add("\xe4", `\ud83d\ud83d`)
+	f.Fuzz(func(t *testing.T, first, second string) {
+		var m mender
+		var got, want string
+		for _, piece := range []string{first, second} {
+			var q quoted
+			if json.Unmarshal([]byte(`"`+piece+`"`), &q) != nil {
+				return
+			}
+			text := m.add(q)
+			if got += text; !utf8.ValidString(text) {
+				t.Fatalf("piece = %q, want valid UTF-8", text)
+			}
+		}
+		got += m.rest()
+		if utf8.ValidString(first+second) && json.Unmarshal([]byte(`"`+first+second+`"`), &want) == nil && got != want {
+			t.Errorf("text = %q, want %q", got, want)
+		}
+	})
+}
