@@ -189,6 +189,41 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   assert.equal(await ann.remembered(), undefined);
 });
 
+story('nearby: a move is told although an old answer about being shown came last', async (world) => {
+  const [home, work] = [at(60.169857, 24.938379), at(60.205123, 24.962456)]; // In Helsinki.
+  const ann = await visitor(world, 'Ann', home);
+  let swapped = false;
+  // The page asks after the reply to Show, and again after the event. The second answer overtakes the first.
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const server = socket.connectToServer();
+    const [asked, held] = [[], []];
+    let shown = false;
+    socket.onMessage((sent) => {
+      for (const { id, rpc } of sent.split('\n').map((line) => JSON.parse(line))) {
+        shown ||= rpc?.method === 'Nearby.Show';
+        if (shown && rpc?.method === 'Nearby.State') asked.push(id);
+      }
+      server.send(sent);
+      pass();
+    });
+    server.onMessage((got) => { held.push(...got.split('\n').filter(Boolean)); pass(); });
+    function pass() {
+      const goes = (wanted) => { for (const line of held.filter(wanted)) socket.send(held.splice(held.indexOf(line), 1)[0]); };
+      const answers = (n) => (line) => n < asked.length && JSON.parse(line).id === asked[n];
+      swapped ||= held.some(answers(0)) && held.some(answers(1));
+      goes((line) => !answers(0)(line) && !answers(1)(line) && (asked.length > 0 || !line.includes('NearbyChanged')));
+      if (swapped) for (const n of [1, 0]) goes(answers(n));
+    }
+  });
+  await ann.page.reload();
+  await ann.showsUp();
+  assert.ok(swapped);
+  await ann.page.getByRole('link', { name: 'Chats' }).click();
+  await ann.context.setGeolocation(work);
+  await ann.passes(15);
+  await until(cellOf(work), async () => JSON.parse(await ann.remembered()).said);
+});
+
 story('nearby: one chooses the time, takes over from another device, and is hidden when the connection is back', async (world) => {
   const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
   await stands(ann, madrid);
@@ -281,7 +316,7 @@ story('nearby: a long list comes in pages, and the rule in the privacy settings 
 story('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (world) => {
   const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
   const [ann, bob, cat] = [await visitor(world, 'Ann', park), await visitor(world, 'Bob', home), await world.reader('Cat')];
-  const { conversation_id: news } = await cat.call('Channels.Create', { request_id: 'news', name: 'Fjord news', public: true });
+  const { conversation_id: news } = await cat.call('Channels.Create', { request_id: 'news', name: 'Ferry news', public: true });
   await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
   const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
   await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
@@ -304,7 +339,7 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.presses('Find places near me');
   const listed = bob.page.getByRole('list', { name: 'Places' }).getByRole('link');
   const lines = async () => (await listed.allInnerTexts()).map((text) => text.split('\n').slice(-2).join(': '));
-  await until(['Chess in the park: 1 km · 1 member', 'Fjord news: 9 km · 1 subscriber'], lines);
+  await until(['Chess in the park: 1 km · 1 member', 'Ferry news: 9 km · 1 subscriber'], lines);
   assert.deepEqual(await bob.page.evaluate(barriers), []);
   await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
   await bob.presses('Join');
@@ -326,8 +361,10 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.finds(warning);
   await ann.call('Groups.Change', { conversation_id, history_hidden: false });
   await until(0, () => bob.page.getByText(warning).count());
+  const districts = () => Promise.all(bob.asked('Places.Around').map((request) => cat.call('Places.Around', request)));
+  await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park')); // They hear of it a moment later, and the page asks once.
   await bob.page.goto(`${bob.link.url}/#/nearby/places`);
-  await until(['Fjord news: 9 km · 1 subscriber'], lines);
+  await until(['Ferry news: 9 km · 1 subscriber'], lines);
   assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
   assert.deepEqual(bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))), []);
 });
@@ -362,7 +399,7 @@ story('nearby: who shares interests comes first and the card says why, until mat
   await ann.page.getByRole('switch', { name: 'Match by interests' }).uncheck();
   await ann.presses('Close');
   await lists(ann, 5, ['Cat']);
-  assert.deepEqual((await cat.call('Nearby.Find')).people.filter((p) => p.shared), []);
+  await until([], async () => (await cat.call('Nearby.Find')).people.filter((p) => p.shared));
 
   await ann.page.goto(`${ann.link.url}/#/settings/terms`);
   await ann.page.getByRole('switch', { name: 'Your interests, for people nearby' }).uncheck();

@@ -144,7 +144,7 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
   if (!client) throw new Refused('lost', 'There is no connection');
   try {
     if (!open.value) await client.ready(patience.connection);
-    return (await client.rpc(method, request)).data as Reply<M>;
+    return (await inTurn(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
     throw code < 100 ? new Refused('lost', message) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
@@ -152,6 +152,22 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     deliver();
     replied = true;
   }
+}
+
+/** unanswered has the last call of each question that is on its way. */
+const unanswered = new Map<string, Promise<unknown>>();
+
+/**
+ * inTurn holds a reply back until the same question from before has its own. The server answers queries side by side, so
+ * otherwise an old answer could come last, and would stay on the screen.
+ */
+function inTurn<T>(question: string, reply: Promise<T>): Promise<T> {
+  const earlier = unanswered.get(question);
+  const next = earlier ? Promise.allSettled([earlier, reply]).then(() => reply) : reply;
+  const end = () => { if (unanswered.get(question) === next) unanswered.delete(question); };
+  unanswered.set(question, next);
+  next.then(end, end);
+  return next;
 }
 
 /** Who has left a conversation often comes back: it is heard for a while longer. */

@@ -28,9 +28,10 @@ export interface Mine<T> extends ReadonlySignal<T> {
 /** mine returns it as it is now, and keeps it up to date. */
 export function mine<T>({ key, first, ask, after, events }: Kept<T>): Mine<T> {
   const known = signal(first);
-  let answered = false;
+  let [asked, answered] = [0, 0]; // An answer that needs many calls can be overtaken by a later one.
   const refresh = () => {
-    if (open.value) ask(call).then((now) => { answered = true; known.value = now; }, () => {}); // Offline: what is kept is shown.
+    const turn = ++asked;
+    if (open.value) ask(call).then((now) => { if (turn > answered) [answered, known.value] = [turn, now]; }, () => {}); // Offline: what is kept is shown.
   };
   void load<T>(key).then((kept) => { if (!answered && kept.has(key)) known.value = kept.get(key)!; });
   follow(key, () => known.value);
