@@ -79,6 +79,11 @@ story('a chat says that its messages delete themselves', async (world) => {
 
 story('a timer that was set behind a block is shown after the unblock', async (world) => {
   const { ann, bob, talk } = await world.chat();
+  await ann.context.routeWebSocket(/websocket/, (socket) => { // The page is quicker than the unblock.
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Privacy.Unblock') ? 1000 : 0));
+  });
+  await ann.page.reload();
   await ann.call('Privacy.Block', { user_id: bob.id });
   await ann.page.getByRole('button', { name: 'Unblock' }).waitFor();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });

@@ -3,7 +3,6 @@
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import { each } from '../store/each.ts';
-import { dialogs } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
 
 const known = each<number | undefined>(undefined);
@@ -11,10 +10,16 @@ const known = each<number | undefined>(undefined);
 /** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
 export function useAutoDelete(conversation_id: number) {
   const seconds = known(conversation_id);
-  const side = dialogs.value.get(conversation_id)?.side; // A closed side hears of no change.
   useEffect(() => {
-    if (open.value) call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
-  }, [conversation_id, open.value, side]);
+    if (!open.value) return;
+    const ask = () => void call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
+    ask();
+    return hear((event) => {
+      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) ask(); // An older answer may be on its way.
+      // A closed side hears of no change. The screen opens it at once, but the conversation answers only after this event.
+      if (event.type === 'DialogJoined' && event.body.conversation_id === conversation_id) ask();
+    });
+  }, [conversation_id, open.value]);
   return seconds;
 }
 
