@@ -79,6 +79,8 @@ for (const colorScheme of ['light', 'dark']) {
 
 /** barriers runs in the page. It returns what is wrong with the screen for somebody. */
 export async function barriers() {
+  const fading = document.getAnimations().filter((a) => a.playState === 'running' && a.effect.getComputedTiming().endTime < 5000);
+  await Promise.allSettled(fading.map((a) => a.finished)); // Half way, colours have too little contrast.
   const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
   const found = violations.flatMap((v) => v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)} ${n.any[0]?.message ?? ''}`));
   const { scrollWidth } = document.documentElement;
@@ -103,7 +105,8 @@ async function busyDay(world, ann) {
   const cat = await world.reader('Cat');
   const closed = await world.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });
-  const { conversation_id: tribe } = await ann.call('Tribes.Create', { request_id: 't', name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' });
+  await ann.hasSide(closed, 'CLOSED');
+  const tribe = await world.tribe({ name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' }, ann);
   const posted = await ann.says(tribe, 'Who comes along?');
   await ann.says((await ann.call('Comments.Open', { conversation_id: tribe, seq: posted })).conversation_id, 'I do');
   const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen', '#/t/discover', '#/t/recommended'];

@@ -18,8 +18,7 @@ async function adds(person, arts) {
 
 story('two people fill an album, a third has a picture of them removed, and the web sees the rest without a script', async (world) => {
   const [ann, bob, cat] = await Promise.all([world.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] }), world.person('Bob'), world.person('Cat', { viewport: { width: 390, height: 780 } })]);
-  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'tribe', name: `Album of ${ann.id}`, visibility: 'PUBLIC' });
-  for (const p of [bob, cat]) await p.call('Groups.Join', { conversation_id });
+  const conversation_id = await world.tribe({ name: `Album of ${ann.id}`, visibility: 'PUBLIC' }, ann, bob, cat);
   await goes(ann, `#/t/${conversation_id}/albums`);
   await button(ann, 'New album').click();
   await sheet(ann).page.getByLabel('Title').fill('Sharp Island');

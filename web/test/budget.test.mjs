@@ -12,9 +12,9 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     const bob = await world.reader('Bob');
     const talk = await world.direct(ann, bob);
     await bob.says(talk, 'hello');
-    const tribe = (await ann.call('Tribes.Create', { request_id: 'tribe', name: 'Paddlers' })).conversation_id;
+    const tribe = await world.tribe({ name: 'Paddlers' }, ann);
     const posted = await ann.says(tribe, 'a post');
-    const meeting = (await ann.call('Tribes.Create', { request_id: 'meeting', name: 'Swimmers' })).conversation_id;
+    const meeting = await world.tribe({ name: 'Swimmers' }, ann);
     const [starts, ends] = [24, 26].map((hours) => new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 16));
     await ann.call('Gatherings.Create', { request_id: 'swim', conversation_id: meeting, title: 'Swim', starts, ends, zone: 'UTC' });
     await ann.leaves();

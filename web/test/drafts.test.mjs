@@ -61,10 +61,11 @@ story('a reply to a message that is deleted meanwhile is sent without the quote'
 });
 
 story('the list of chats says that a message was not sent', async (world) => {
-  const { ann, bob } = await world.chat();
+  const { ann, bob, talk } = await world.chat();
   await ann.goesOffline();
   await ann.writes('hello');
   await ann.call('Privacy.Block', { user_id: bob.id });
+  await ann.hasSide(talk, 'CLOSED');
   ann.link.mend();
   await ann.row('Not sent: hello').waitFor();
   assert.ok((await ann.log.getByText('unblock').boundingBox()).height > 10, 'the reason cannot be seen');

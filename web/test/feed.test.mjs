@@ -20,6 +20,8 @@ story('somebody finds a tribe by a word and by its area, reads it in their feed,
     await p.call('Groups.Join', { conversation_id: near });
     await p.call('Posts.View', { conversation_id: near, seqs: [older] });
   }
+  // The directory follows a moment behind, and the page asks it once. Bob may be told that he asks too often.
+  await until(2, () => bob.call('Discovery.Find', { words: 'scullers' }).then(({ found }) => found?.length, String));
 
   const sent = [];
   page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));

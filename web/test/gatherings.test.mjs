@@ -23,11 +23,7 @@ async function chooses(person, menu, action) {
   await person.page.getByRole('menuitem', { name: action }).click();
 }
 
-async function tribeOf(owner, ...members) {
-  const { conversation_id } = await owner.call('Tribes.Create', { request_id: 'tribe', name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' });
-  for (const m of members) await m.call('Groups.Join', { conversation_id });
-  return conversation_id;
-}
+const tribeOf = (world, owner, ...members) => world.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
 
 /** looked fails if a screen has a barrier or is too wide, and keeps its pictures. */
 async function looked(world, person, name) {
@@ -42,7 +38,7 @@ story('an event has two seats for three people: the third waits without the addr
   const [ann, bob, cat, dan] = await Promise.all([
     world.person('Ann', { ...desk, timezoneId: 'Asia/Hong_Kong' }), world.person('Bob', { ...desk, timezoneId: 'Asia/Hong_Kong' }), world.person('Cat', { ...phone, timezoneId: 'Asia/Tokyo' }), world.reader('Dan'),
   ]);
-  const conversation_id = await tribeOf(ann, bob, dan);
+  const conversation_id = await tribeOf(world, ann, bob, dan);
   const sent = [];
   ann.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
   await ann.page.reload();
@@ -105,7 +101,7 @@ story('an event has two seats for three people: the third waits without the addr
 
 story('one date of a series of events is called off, and at another somebody is checked in by their code', async (world) => {
   const [ann, bob, cat] = await Promise.all([world.person('Ann', desk), world.person('Bob', phone), world.reader('Cat')]);
-  const conversation_id = await tribeOf(ann, bob, cat);
+  const conversation_id = await tribeOf(world, ann, bob, cat);
   await goes(ann, `#/t/${conversation_id}/events`);
   await button(ann.page, 'New event').click();
   await sheet(ann).getByLabel('Title').fill('Sauna');
@@ -168,12 +164,12 @@ story('one date of a series of events is called off, and at another somebody is 
   await looked(world, ann, 'guests');
   await button(sheet(ann), 'Turn away').click();
   await gone(button(sheet(ann), 'Check in Cat'));
-  assert.equal((await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state, 'TURNED_AWAY');
+  await until('TURNED_AWAY', async () => (await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state);
 });
 
 story('an event in the hour that clocks skip is refused in the language of the page, and nothing typed is lost', async (world) => {
   const ann = await world.person('Ann', { ...phone, locale: 'ru', timezoneId: 'Europe/Berlin' });
-  const conversation_id = await tribeOf(ann);
+  const conversation_id = await tribeOf(world, ann);
   const year = new Date().getUTCFullYear() + 1;
   const night = `${year}-03-${31 - new Date(Date.UTC(year, 2, 31)).getUTCDay()}`; // The last Sunday of March.
   await goes(ann, `#/t/${conversation_id}`);
@@ -202,7 +198,7 @@ story('an event in the hour that clocks skip is refused in the language of the p
 
 story('an event is shared in a chat, saved as a file, and in a calendar whose address ends when its owner says so', async (world) => {
   const { ann, bob, talk } = await world.chat();
-  const conversation_id = await tribeOf(bob, ann);
+  const conversation_id = await tribeOf(world, bob, ann);
   const { seq } = await bob.call('Gatherings.Create', { request_id: 'picnic', conversation_id, title: 'Picnic', starts: wall(50 * hour), ends: wall(52 * hour), zone: 'UTC' });
   await bob.call('Messages.Send', { conversation_id: talk, content: { shared_post: { conversation_id, seq } } });
   await ann.log.getByRole('link', { name: /^Picnic.*\d\d:\d\d – / }).waitFor();

@@ -151,7 +151,7 @@ story('who may do what in a group is on the screen only for those who may', asyn
     await p.page.getByRole('button', { name: /^(Ann|Bob)/ }).nth(1).waitFor();
   }
   const forAdmins = /^(Edit|Rules|Removed|What to do with .*)$/;
-  assert.equal(await ann.page.getByRole('button', { name: forAdmins }).count(), 4);
+  await until(4, () => ann.page.getByRole('button', { name: forAdmins }).count());
   assert.equal(await bob.page.getByRole('button', { name: forAdmins }).count(), 0);
   await ann.call('Groups.SetRole', { conversation_id: group, request_id: 'admin', user_id: bob.id, role: 'ADMIN' });
   await until(3, () => bob.page.getByRole('button', { name: forAdmins }).count()); // Nothing is above the owner.

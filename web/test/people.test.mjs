@@ -280,7 +280,7 @@ story('a stranger writes: it arrives as a request, moves nothing, and an answer 
 story('who is blocked reaches nobody, learns nothing, and is heard again afterwards', async (world) => {
   const ann = await world.person('Ann');
   const eve = await world.person('Eve');
-  await world.direct(ann, eve);
+  const talk = await world.direct(ann, eve);
   await ann.opens('Eve');
   await eve.opens('Ann');
   await eve.writes('e-1');
@@ -290,10 +290,13 @@ story('who is blocked reaches nobody, learns nothing, and is heard again afterwa
   await ann.page.getByRole('dialog', { name: 'Block Eve?' }).getByRole('button', { name: 'Block' }).click();
   await ann.page.getByText('You have blocked Eve.').waitFor();
   assert.equal(await ann.field.count(), 0);
+  await ann.hasSide(talk, 'CLOSED');
   await eve.writes('e-2');
   await eve.sees('e-2');
+  await until(true, async () => JSON.stringify(await eve.dialog(talk)).includes('e-2"'));
   await ann.page.getByRole('button', { name: 'Unblock' }).click();
   await ann.field.waitFor();
+  await ann.hasSide(talk, undefined);
   await eve.writes('e-3');
   await ann.sees('e-3');
   await until(['e-1', 'e-3'], () => ann.reads(/e-\d/g));
@@ -304,7 +307,7 @@ story('whoever blocks somebody can leave the groups to which they were added by 
   const eve = await world.reader('Eve');
   await world.direct(ann, eve);
   for (const name of ['Trap 1', 'Trap 2']) await eve.call('Groups.Create', { request_id: name.at(-1), name, user_ids: [ann.id] });
-  await ann.row('Trap 2').waitFor();
+  await until(2, () => ann.row('Trap').count());
   await ann.opens('Eve');
   await ann.page.getByRole('button', { name: 'More' }).click();
   await ann.page.getByRole('menuitem', { name: 'Block' }).click();
@@ -312,7 +315,7 @@ story('whoever blocks somebody can leave the groups to which they were added by 
   await sheet.getByRole('switch', { name: 'Also leave the 2 groups they added you to' }).check();
   await sheet.getByRole('button', { name: 'Block' }).click();
   await until(0, () => ann.row('Trap').count());
-  assert.deepEqual(await ann.call('Groups.AddedBy', { user_id: eve.id }), {});
+  await until({}, () => ann.call('Groups.AddedBy', { user_id: eve.id }));
 });
 
 story('one of two people deletes all messages: they are gone for both, and the chat goes on', async (world) => {

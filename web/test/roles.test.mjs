@@ -10,7 +10,6 @@ const sheet = (p) => p.page.getByRole('dialog');
 const details = (p, group) => p.page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
 
 async function looked(world, p, name) {
-  await p.page.evaluate(() => Promise.all(document.getAnimations().map((a) => a.finished.catch(() => {}))));
   assert.deepEqual(await p.page.evaluate(barriers), []);
   await world.pictured(p, name);
 }
@@ -80,7 +79,7 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await looked(world, ann, 'log');
   await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
   await ann.page.getByText('Cat joined').waitFor();
-  assert.equal(await ann.page.getByText('Ann removed Cat').count(), 0);
+  await until(0, () => ann.page.getByText('Ann removed Cat').count());
 });
 
 story('roles: a link that needs approval leads to a request, and ends when it is revoked', async (world) => {

@@ -45,8 +45,7 @@ story('a word is found and leads to its message: also with a typo, a filter and 
 
 story('one chat is searched page by page, a tribe for its posts and members, and suggestions can be removed', async (world) => {
   const { ann, bob, talk } = await world.chat();
-  const { conversation_id: tribe } = await ann.call('Tribes.Create', { request_id: 'tribe', name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' });
-  for (const p of [bob, ...Array.from({ length: 8 }, (_, i) => world.passerBy(i))]) await p.call('Groups.Join', { conversation_id: tribe });
+  const tribe = await world.tribe({ name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' }, ann, bob, ...Array.from({ length: 8 }, (_, i) => world.passerBy(i)));
   await ann.says(tribe, 'A kayak for sale');
   await ann.says(talk, 'The oldest kayak');
   await Promise.all(Array.from({ length: 44 }, (_, i) => bob.says(talk, `kayak ${i}`)));

@@ -76,7 +76,8 @@ export class Server {
   /** operate runs a command of the operator, and returns what it prints. */
   operate(...words) { return execFileSync(program, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim(); }
 
-  doors = new Agent({ keepAlive: true, maxSockets: 16 });
+  /** The server closes a connection that was idle for 60 s. A call on it at that moment would fail, so it is closed here first. */
+  doors = new Agent({ keepAlive: true, maxSockets: 16, timeout: 30_000 });
 
   /** call does something in somebody's name, as from another device of theirs. */
   async call(token, method, body = {}) {

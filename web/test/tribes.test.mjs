@@ -187,8 +187,7 @@ story('three people found a tribe, post pictures, quarrel, report and ban, and o
 
 story('a post is only for its readers, also where it is shared or kept, and is sent once from a bad network', async (world) => {
   const [ann, bob, cat] = await Promise.all([world.person('Ann'), world.person('Bob'), world.reader('Cat')]);
-  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'film', name: 'Film Club 35', visibility: 'PUBLIC' });
-  for (const p of [bob, cat]) await p.call('Groups.Join', { conversation_id });
+  const conversation_id = await world.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
   const talk = await world.direct(ann, bob);
   await goes(ann, `#/t/${conversation_id}`);
   await button(ann, 'Write to the tribe').click();

@@ -71,8 +71,7 @@ export class World {
     await other.call('Directs.Open', { user_id: one.id });
     const { conversation_id } = await one.call('Directs.Open', { user_id: other.id }); // This accepts the request.
     // The conversation tells each of them a moment after its reply, and only then do their rules know each other.
-    const listed = async (p) => (await p.call('Dialogs.List', {})).dialogs?.some((d) => d.conversation_id === conversation_id);
-    await until(true, async () => await listed(one) && listed(other));
+    for (const p of [one, other]) await p.isIn(conversation_id);
     return conversation_id;
   }
 
@@ -87,7 +86,18 @@ export class World {
   /** group makes a group. The first person is its owner. */
   async group(name, owner, ...members) {
     const { conversation_id } = await owner.call('Groups.Create', { request_id: `group ${++groups}`, name, join_rule: 'OPEN' });
+    return this.#filled(conversation_id, owner, members);
+  }
+
+  /** tribe is like group. about is the request of Tribes.Create. */
+  async tribe(about, owner, ...members) {
+    const { conversation_id } = await owner.call('Tribes.Create', { request_id: `tribe ${++groups}`, ...about });
+    return this.#filled(conversation_id, owner, members);
+  }
+
+  async #filled(conversation_id, owner, members) {
     for (const m of members) await m.call('Groups.Join', { conversation_id });
+    for (const p of [owner, ...members]) await p.isIn(conversation_id);
     return conversation_id;
   }
 
@@ -140,6 +150,15 @@ class Person {
   async says(conversation_id, text, more) {
     return (await this.call('Messages.Send', { conversation_id, content: { text: { text } }, ...more })).seq;
   }
+
+  /** dialog returns a conversation from the first page of their list, as the server has it. */
+  async dialog(conversation_id) { return (await this.call('Dialogs.List')).dialogs?.find((d) => d.conversation_id === conversation_id); }
+
+  /** isIn waits until a conversation has told them that they are in it. It does that a moment after its reply. */
+  async isIn(conversation_id) { await until(true, async () => Boolean(await this.dialog(conversation_id))); }
+
+  /** hasSide waits until a direct conversation has heard of their block ('CLOSED') or of its end (undefined). Their screen says so earlier. */
+  async hasSide(conversation_id, side) { await until(side, async () => (await this.dialog(conversation_id)).side); }
 
   signInLink() { return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`; }
 
