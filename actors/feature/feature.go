@@ -8,6 +8,7 @@ import (
 	"kith/actors/feature/albums"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
+	"kith/actors/feature/catchup"
 	"kith/actors/feature/channels"
 	"kith/actors/feature/comments"
 	"kith/actors/feature/consents"
@@ -40,6 +41,7 @@ import (
 	"kith/actors/feature/push"
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
+	"kith/actors/feature/reminders"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
@@ -79,6 +81,8 @@ var All = []entity.Feature{
 	albums.Feature,
 	browsing.Feature,
 	search.Feature,
+	catchup.Feature,
+	reminders.Feature,
 	feed.Feature,
 	discovery.Feature,
 	presence.Feature,

@@ -294,7 +294,7 @@ func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
 		"ref": s.ref,
 	} {
-		if fd := fields.ByName(name); fd != nil {
+		if fd := fields.ByName(name); fd != nil && fd.Kind() != protoreflect.Int64Kind { // That `since` is a time, and no commit.
 			req.Set(fd, protoreflect.ValueOf(value))
 		}
 	}

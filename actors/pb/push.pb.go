@@ -196,7 +196,7 @@ type PushNotification struct {
 	// "show": show it, in place of the notification with the same tag.
 	// "take_back": remove the notification with this tag, unless its seq is higher than this one.
 	Type           string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // "c:<conversation_id>", or "c:<conversation_id>:<post>" for the comments on a post.
+	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // "c:<conversation_id>", or "c:<conversation_id>:<post>" for the comments on a post, or "r:<conversation_id>:<seq>" for a reminder.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the message; 0 if `post` is set.
 	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post at which somebody has answered or mentioned the person; 0: it is about a message.
@@ -2786,6 +2786,7 @@ type PushNotice struct {
 	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                        // Seq of the message that was to be sent when the notice last changed.
 	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                        // Of the message that is shown, as it was then.
 	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // No other message replaces it until then, in Unix milliseconds.
+	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                    // It is about a reminder instead, and `post` is the seq of its message.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2902,6 +2903,13 @@ func (x *PushNotice) GetNotBefore() int64 {
 		return x.NotBefore
 	}
 	return 0
+}
+
+func (x *PushNotice) GetReminder() bool {
+	if x != nil {
+		return x.Reminder
+	}
+	return false
 }
 
 // PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
@@ -3245,7 +3253,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xb5\x02\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xd1\x02\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3261,7 +3269,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	" \x01(\x04R\x06chosen\x12\x16\n" +
 	"\x06edited\x18\v \x01(\x04R\x06edited\x12\x1d\n" +
 	"\n" +
-	"not_before\x18\f \x01(\x03R\tnotBefore\"\x97\x01\n" +
+	"not_before\x18\f \x01(\x03R\tnotBefore\x12\x1a\n" +
+	"\breminder\x18\r \x01(\bR\breminder\"\x97\x01\n" +
 	"\fPushRecalled\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\x83\f\n" +

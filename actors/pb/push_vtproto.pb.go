@@ -972,6 +972,7 @@ func (m *PushNotice) CloneVT() *PushNotice {
 	r.Chosen = m.Chosen
 	r.Edited = m.Edited
 	r.NotBefore = m.NotBefore
+	r.Reminder = m.Reminder
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3460,6 +3461,16 @@ func (m *PushNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Reminder {
+		i--
+		if m.Reminder {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.NotBefore != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NotBefore))
 		i--
@@ -4533,6 +4544,9 @@ func (m *PushNotice) SizeVT() (n int) {
 	}
 	if m.NotBefore != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.NotBefore))
+	}
+	if m.Reminder {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -10370,6 +10384,26 @@ func (m *PushNotice) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Reminder", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Reminder = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -19,6 +19,9 @@ var (
 // PostNotices has the posts at which somebody has answered or mentioned the user. Only the feature comments writes them.
 var PostNotices = entity.TableBy[pb.PostNoticeKey]()
 
+// Reminders has the messages of which the user wants to be reminded. Only the feature reminders writes them.
+var Reminders = entity.TableBy[pb.ReminderKey]()
+
 // NoticeKey returns the key of a notice. Each date of a gathering has its own, beside that of the comments: it is in the bits that no seq uses.
 func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | uint64(n.Date)<<entity.NumberBits}

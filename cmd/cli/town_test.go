@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -55,6 +56,11 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		}
 		if len(list.Dialogs) < 10 || list.Totals.Unread == 0 || list.Totals.Mentions == 0 {
 			t.Errorf("ann has %d dialogs with the totals %v, want some unread messages and mentions", len(list.Dialogs), list.Totals)
+		}
+		missed := &pb.MissedOverviewResponse{}
+		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Catchup.Overview", &pb.MissedOverviewRequest{}, missed))
+		if !slices.ContainsFunc(missed.Dialogs, func(d *pb.MissedResponse) bool { return d.Messages > 12 && slices.Contains(d.Topics, "lighthouse") }) {
+			t.Errorf("ann has missed %v, want a long talk about the lighthouse", missed)
 		}
 		tribes := &pb.ListTribesResponse{}
 		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Tribes.List", &pb.ListTribesRequest{}, tribes))

@@ -233,6 +233,9 @@ var trials = []trial{
 	{"Push.SetEverything", of(object{"on": true}), "ok ok ok not_found not_found"},
 	{"Push.GetEverything", of(nil), "ok ok ok not_found not_found"},
 	{"Search.Within", of(object{"sought": object{"words": "kingfisher"}}), "ok ok ok ok not_found"},
+	{"Catchup.Missed", of(object{"from": 1}), "ok ok ok ok not_found"},
+	{"Reminders.Set", about("edit", object{"at": time.Now().Add(time.Hour).UnixMilli()}), "ok ok ok ok not_found"},
+	{"Reminders.Cancel", about("edit", nil), "ok ok ok ok ok"}, // It looks only at the caller's own rows.
 	{"Search.Members", of(object{"words": "kingfisher"}), "ok ok ok not_found not_found"},
 	{"Search.ForgetFrequent", of(nil), "ok ok ok not_found not_found"},
 	{"Modes.SetProtected", of(object{"on": false}), "ok ok denied not_found not_found"},

@@ -7,6 +7,7 @@ import './look/kith.css';
 import './accounts/own.ts';
 import { ended, open } from './api/link.ts';
 import { adopt, displaces, session, takeLink } from './api/session.ts';
+import { due } from './catchup/own.ts';
 import { keys } from './keys.ts';
 import { Chats } from './dialogs/list.tsx';
 import { own } from './live/own.ts';
@@ -46,6 +47,7 @@ function App() {
     <>
       <Strip />
       {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
+      {due.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="DueStrip" quiet />}
       <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
         <Rail />
         <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />

@@ -14,6 +14,7 @@ import './groups.test.mjs';
 import './roles.test.mjs';
 import './history.test.mjs';
 import './search.test.mjs';
+import './catchup.test.mjs';
 import './push.test.mjs';
 import './rooms.test.mjs';
 import './text.test.mjs';

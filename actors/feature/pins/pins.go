@@ -22,8 +22,6 @@ var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 var maxPins = entity.NewCount("max_pins", 100, entity.Setting[int]{Unit: "messages", Least: 1, Most: 200,
 	About: "bounds the pinned messages of a conversation. 100: they are listed whole."})
 
-var pins = entity.TableBy[pb.PinnedMessageKey]()
-
 func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	me, err := requirePinner(tx)
 	if err != nil {
@@ -36,18 +34,18 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 		return nil, err
 	case sent.Revoked:
 		return nil, conversation.Revoked(req.Seq)
-	case pins.Has(tx, key):
+	case conversation.Pins.Has(tx, key):
 		return &pb.PinResponse{}, nil // Nothing changes, so there is no event.
 	}
 	pinned := 0
-	for range pins.Scan(tx, nil) {
+	for range conversation.Pins.Scan(tx, nil) {
 		pinned++
 	}
 	if most := maxPins.Of(tx); pinned >= most {
 		return nil, entity.Errorf(entity.TooLarge, "a conversation has at most %d pinned messages", most)
 	}
 	seq := tx.Emit(&pb.Pinned{Seq: req.Seq})
-	pins.Put(tx, key, &pb.PinnedMessage{By: me.Number, At: tx.Now().UnixMilli(), Seq: seq})
+	conversation.Pins.Put(tx, key, &pb.PinnedMessage{By: me.Number, At: tx.Now().UnixMilli(), Seq: seq})
 	return &pb.PinResponse{Seq: seq}, nil
 }
 
@@ -56,9 +54,9 @@ func unpin(tx *entity.Tx, req *pb.UnpinRequest) (*pb.UnpinResponse, error) {
 		return nil, err
 	}
 	any := false
-	for key := range pins.Scan(tx, nil) {
+	for key := range conversation.Pins.Scan(tx, nil) {
 		if req.Seq == 0 || req.Seq == key.Seq {
-			pins.Delete(tx, key)
+			conversation.Pins.Delete(tx, key)
 			any = true
 		}
 	}
@@ -87,7 +85,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 	}
 	var seqs []uint64
 	rows := map[uint64]*pb.PinnedMessage{}
-	for key, p := range pins.Scan(v, nil) {
+	for key, p := range conversation.Pins.Scan(v, nil) {
 		if req.Before == 0 || key.Seq < req.Before {
 			seqs, rows[key.Seq] = append(seqs, key.Seq), p
 		}
@@ -116,13 +114,13 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 }
 
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if key := (pb.PinnedMessageKey{Seq: gone.Seq}); pins.Has(tx, key) {
-		pins.Delete(tx, key)
+	if key := (pb.PinnedMessageKey{Seq: gone.Seq}); conversation.Pins.Has(tx, key) {
+		conversation.Pins.Delete(tx, key)
 	}
 	return nil
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	pins.DeleteRange(tx, pb.PinnedMessageKey{Seq: conversation.FirstDeleted(tx, gone)}, pb.PinnedMessageKey{Seq: gone.Through + 1})
+	conversation.Pins.DeleteRange(tx, pb.PinnedMessageKey{Seq: conversation.FirstDeleted(tx, gone)}, pb.PinnedMessageKey{Seq: gone.Through + 1})
 	return nil
 }

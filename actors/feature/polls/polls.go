@@ -41,9 +41,7 @@ const (
 	maxOpenSeconds = 2_628_000
 )
 
-// mark is the type of the text entity that tells clients that a text is a poll. The entity
-// covers the question.
-const mark = "poll"
+const mark = conversation.PollMark
 
 var (
 	polls   = entity.TableBy[pb.PollKey]()

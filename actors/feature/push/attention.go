@@ -51,7 +51,7 @@ func shownLately(all []device) (notices []*pb.PushNotice) {
 	for _, d := range all {
 		for _, n := range d.Notices {
 			if n.Shown != 0 {
-				notices = append(notices, &pb.PushNotice{ConversationId: n.ConversationId, Post: n.Post, Shown: n.Shown})
+				notices = append(notices, &pb.PushNotice{ConversationId: n.ConversationId, Post: n.Post, Reminder: n.Reminder, Shown: n.Shown})
 			}
 		}
 	}

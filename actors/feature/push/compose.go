@@ -16,6 +16,7 @@ import (
 const (
 	newMessage     = "New message"
 	deletedMessage = "This message was deleted."
+	reminder       = "You wanted to be reminded of a message"
 )
 
 const (
@@ -113,6 +114,12 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 	if seen == nil || n.After >= n.Through || len(user.Requirements(v)) > 0 {
 		return nil
 	}
+	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
+		if !isDue(v, n) || isGone(n, seen) || silenced(v, n.ConversationId) {
+			return nil
+		}
+		return &pb.PushPeekResponse_Message{Phrase: reminder}
+	}
 	if n.Post != 0 {
 		for _, row := range user.UnreadNotices(v, n.ConversationId, n.Post) {
 			if phrase := activityPhrase(v, row); phrase != "" && (!slices.Contains(seen.Gone, n.Post) || row.Why == pb.PostNotice_CALLED_OFF) {
@@ -167,12 +174,20 @@ func gatheringPhrase(why pb.PostNotice_Why) string {
 	return "An event begins in an hour"
 }
 
-// hasRead reports whether the user has read a notice's message, or has looked at its post.
+// hasRead reports whether the user has read a notice's message, has looked at its post, or has ended its reminder.
 func hasRead(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
+	if n.Reminder {
+		return !isDue(v, n)
+	}
 	if n.Post == 0 {
 		return seen.GetRead() >= n.Shown
 	}
 	return len(user.UnreadNotices(v, n.ConversationId, n.Post)) == 0
+}
+
+func isDue(v entity.Viewer, n *pb.PushNotice) bool {
+	row, _ := user.Reminders.Get(v, pb.ReminderKey{Conversation: n.ConversationId, Message: n.Post})
+	return row.GetFiredAt() != 0
 }
 
 func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushResponse, error) {
@@ -200,12 +215,18 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		}
 		resp.Phrase = todo.phrase
 	}
+	if n.Reminder {
+		out.Seq, out.Post = n.Post, 0
+	}
 	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
 	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.Seal("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])
 	return resp, nil
 }
 
 func tag(n *pb.PushNotice) string {
+	if n.Reminder {
+		return fmt.Sprintf("r:%d:%d", n.ConversationId, n.Post)
+	}
 	if n.Post != 0 {
 		return fmt.Sprintf("c:%d:%d", n.ConversationId, n.Post)
 	}

@@ -49,6 +49,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(settle),
 	entity.Command(remind),
 	entity.After(activityChanged),
+	entity.After(reminderDue),
 	entity.After(left),
 	entity.Before(turning),
 	entity.Before(hiding),

@@ -64,7 +64,7 @@ func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 	all, resp := devices(tx), &pb.OwePushResponse{}
 	notices := make([]*pb.PushNotice, len(all))
 	for i, d := range all {
-		notices[i] = d.with(req.ConversationId, 0, req.News.GetAfter(), req.News.GetThrough())
+		notices[i] = d.with(&pb.PushNotice{ConversationId: req.ConversationId}, req.News.GetAfter(), req.News.GetThrough())
 	}
 	var seen sights
 	if req.News.GetDeleted() || slices.ContainsFunc(notices, func(n *pb.PushNotice) bool { return !waits(tx, n) }) {
@@ -111,8 +111,7 @@ func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespo
 }
 
 // with returns a copy of the notice for a tag that also covers a range of messages.
-func (d device) with(conversation, post, after, through uint64) *pb.PushNotice {
-	n := &pb.PushNotice{ConversationId: conversation, Post: post}
+func (d device) with(n *pb.PushNotice, after, through uint64) *pb.PushNotice {
 	if old := d.find(n); old != nil {
 		n = old.CloneVT()
 	}
@@ -126,7 +125,7 @@ func (d device) with(conversation, post, after, through uint64) *pb.PushNotice {
 // find returns the notice with the same tag, or nil.
 func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 	for _, n := range d.Notices {
-		if n.ConversationId == like.ConversationId && n.Post == like.Post {
+		if n.ConversationId == like.ConversationId && n.Post == like.Post && n.Reminder == like.Reminder {
 			return n
 		}
 	}
@@ -359,11 +358,20 @@ func activityChanged(tx *entity.Tx, _ *pb.ActivityChanged) error {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, row := range user.PostNotices.Scan(tx, nil) {
 			if row.Unread && row.At == now && activityPhrase(tx, row) != "" {
-				d.mark(tx, d.with(row.ConversationId, row.Seq, uint64(now-1), uint64(now)), attends(tx))
+				d.mark(tx, d.with(&pb.PushNotice{ConversationId: row.ConversationId, Post: row.Seq}, uint64(now-1), uint64(now)), attends(tx))
 				changed = true
 			}
 		}
 		return changed
+	})
+	return nil
+}
+
+func reminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
+	now := uint64(tx.Now().UnixMilli())
+	change(tx, devices(tx), func(d device) bool {
+		d.mark(tx, d.with(&pb.PushNotice{ConversationId: due.ConversationId, Post: due.Seq, Reminder: true}, now-1, now), attends(tx))
+		return true
 	})
 	return nil
 }

@@ -70,11 +70,18 @@ func validate(s *pb.PushSettings) error {
 func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, others bool) {
 	s, _ := settings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
-	if s.GetOff() || quiet(s, v.Now()) || dialog.GetSettings().GetHidden() {
+	if silenced(v, id) {
 		return false, false
 	}
 	others = dialog.GetSettings().GetMutedUntil() <= v.Now().UnixMilli() && !slices.Contains(s.GetMutedTypes(), is)
 	return others || !s.GetMuteMentions(), others
+}
+
+// silenced reports whether nothing at all may be pushed of a conversation now.
+func silenced(v entity.Viewer, id uint64) bool {
+	s, _ := settings.Get(v)
+	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
+	return s.GetOff() || quiet(s, v.Now()) || dialog.GetSettings().GetHidden()
 }
 
 // quiet reports whether a time is in the quiet hours.

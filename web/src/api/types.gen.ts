@@ -144,6 +144,14 @@ export interface Methods {
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
   /** Delete deletes one record, or all. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
+  /** Missed returns the messages that matter most in a stretch of one conversation: by default, in what the caller has not read. */
+  'Catchup.Missed': [MissedRequest, MissedResponse];
+  /**
+   * Overview returns the same for up to eight of the caller's dialogs with unread messages, with three messages for each. Those that
+   * mention the caller come first, then direct ones, then the latest. It leaves out requests and hidden dialogs, and muted or
+   * archived ones unless they mention the caller.
+   */
+  'Catchup.Overview': [MissedOverviewRequest, MissedOverviewResponse];
   /** Create creates a channel, whose owner is the caller. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
   /** Change changes the settings that only channels have. The caller needs the right CHANGE_SETTINGS. */
@@ -775,6 +783,15 @@ export interface Methods {
    * channel. In a tribe it is only for the author of the post, and in comments for nobody.
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
+  /**
+   * Set makes a reminder of a message that the caller can read, or gives it another time. At that time their devices get
+   * ReminderDue, once, and a push notification.
+   */
+  'Reminders.Set': [SetReminderRequest, SetReminderResponse];
+  /** Cancel deletes a reminder, before its time or after it. */
+  'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
+  /** List returns all reminders of the caller, the earliest first. */
+  'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
   /** Create creates a room, whose owner is the caller. */
   'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
   /**
@@ -1006,6 +1023,8 @@ export type Query =
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
+  | 'Catchup.Missed'
+  | 'Catchup.Overview'
   | 'Channels.Views'
   | 'Comments.List'
   | 'Comments.Activity'
@@ -1074,6 +1093,7 @@ export type Query =
   | 'Push.GetEverything'
   | 'Reactions.List'
   | 'Reactions.Actors'
+  | 'Reminders.List'
   | 'Rooms.Get'
   | 'Rooms.Own'
   | 'Rooms.People'
@@ -1194,6 +1214,8 @@ export interface Events {
   PushDue: PushDue;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
+  RemindersChanged: RemindersChanged;
+  ReminderDue: ReminderDue;
   RoomSaid: RoomSaid;
   RoomCrowd: RoomCrowd;
   RoomChanged: RoomChanged;
@@ -1917,6 +1939,24 @@ export interface AdminAct {
   after?: Content;
 }
 
+/** A Quote says where a message is, and has its beginning. Messages.History with `around` returns the whole. */
+export interface Quote {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** User id of the author; empty: it shows none. */
+  by?: string;
+  /** Up to 240 characters in one line, with "…" if it is cut. */
+  text?: string;
+  /** The name of its field in Content: "text", "image", "voice", … */
+  type?: string;
+  /** These are not the author's own words. */
+  forwarded?: boolean;
+  /** A model has written them. */
+  generated?: boolean;
+}
+
 export interface PairAccessoryRequest {
   /** 16 to 64 bytes: a hash of its certificate or serial number. A radio address is too short, on purpose. */
   fingerprint?: string;
@@ -2532,6 +2572,75 @@ export interface Browsed {
   seq?: number;
   /** Unix milliseconds; the last time. */
   at?: number;
+}
+
+export interface MissedRequest {
+  conversation_id: number;
+  /** The stretch begins at this seq, or at the time `since`, in Unix milliseconds. With neither, it is what is unread. */
+  from?: number;
+  since?: number;
+  /** Of highlights. The default is 7, the maximum 20. */
+  limit?: number;
+}
+
+/** MissedResponse is about the messages of others in a stretch, without those of people whom the caller has blocked. */
+export interface MissedResponse {
+  conversation_id?: number;
+  /** How many were looked at. */
+  messages?: number;
+  /** The stretch is longer than 500 messages, or 200 posts. Of the earlier ones, only mentions and pins were looked at. */
+  partial?: boolean;
+  /** Time of the first one that was looked at, in Unix milliseconds. */
+  since?: number;
+  /** The most important first. */
+  highlights?: Highlight[];
+  /** Up to eight, by their number of messages. */
+  writers?: MissedWriter[];
+  /** Up to five words that several messages have, the most frequent first. */
+  topics?: string[];
+}
+
+export type HighlightReason =
+  | 'REASON_UNSPECIFIED'
+  | 'MENTIONS_YOU'
+  | 'REPLIES_TO_YOU'
+  /** During the stretch. The message may be older. */
+  | 'PINNED'
+  /** It announces one that is not over. */
+  | 'GATHERING'
+  | 'POLL'
+  /** A question to which nobody has replied. */
+  | 'UNANSWERED'
+  /** It has several replies or comments. */
+  | 'DISCUSSED'
+  /** It has several reactions. */
+  | 'LIKED'
+  | 'NAMES_A_TIME'
+  /** It has words of `topics`. */
+  | 'ON_TOPIC'
+  /** Nothing stands out, and it is among the last. */
+  | 'LATEST';
+
+/** A Highlight is a message with the reasons for which it was picked. */
+export interface Highlight {
+  quote?: Quote;
+  /** In the order of their numbers. */
+  reasons?: HighlightReason[];
+  replies?: number;
+  reactions?: number;
+}
+
+export interface MissedWriter {
+  user_id?: string;
+  messages?: number;
+}
+
+export type MissedOverviewRequest = Record<string, never>;
+
+export interface MissedOverviewResponse {
+  dialogs?: MissedResponse[];
+  /** So many more dialogs have unread messages. */
+  others?: number;
 }
 
 /** CreateChannelRequest must have a request_id: the id of the channel is computed from it. */
@@ -6397,6 +6506,51 @@ export interface ReactionsNow {
   /** Seq of the message. */
   seq?: number;
   counts?: ReactionCount[];
+}
+
+export interface SetReminderRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds, at most 366 days ahead. A time that has passed means now. */
+  at?: number;
+}
+
+export type SetReminderResponse = Record<string, never>;
+
+export interface CancelReminderRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+}
+
+export type CancelReminderResponse = Record<string, never>;
+
+export type ListRemindersRequest = Record<string, never>;
+
+export interface ListRemindersResponse {
+  reminders?: ReminderItem[];
+}
+
+export interface ReminderItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Its time has come. */
+  due?: boolean;
+  /** Absent if the message is gone, if the caller may not read it any more, or if they have hidden its dialog. */
+  quote?: Quote;
+}
+
+/** RemindersChanged is sent when the user has set or cancelled a reminder. Reminders.List returns the new state. */
+export type RemindersChanged = Record<string, never>;
+
+/** ReminderDue is sent when the time of a reminder has come. */
+export interface ReminderDue {
+  conversation_id?: number;
+  /** Of the message. */
+  seq?: number;
 }
 
 /** RoomInfo has what everybody in a room knows about it. */

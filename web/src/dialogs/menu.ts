@@ -1,5 +1,6 @@
 // What can be done with a chat without opening it.
 
+import { openMissed } from '../catchup/own.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change, chats, person } from '../store/state.ts';
@@ -46,6 +47,7 @@ export function chatMenu(event: Event, d: Dialog) {
         if (d.state?.unread) void post('Receipts.MarkRead', { conversation_id, seq });
       },
     } : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
+    { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
     { icon: 'box', name: archived ? t.unarchive : t.toArchive, act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })) },
     clearable(d) && {
       icon: 'bin', name: t.clear, bad: true,

@@ -5,6 +5,7 @@ import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
+import { openRemind } from '../catchup/own.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeMenu, openMenu, type Item } from '../look/menu.tsx';
@@ -49,6 +50,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     !kept && forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
+    { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
     closable(d, message) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id: conversation, seq }) },
     !mine && message.by && !d.peer && { icon: 'people', name: t.profileOf(nameOf(person(message.by))), act: () => void openPerson(message.by!) },
     tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },

@@ -46,7 +46,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
 /** The field for a time has that of the device, without a zone. */
 const toField = (at: number) => new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
-const Time = ({ at, set }: { at: number; set: (at: number) => void }) => (
+export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => (
   <label class="field"><Icon name="clock" small /><input type="datetime-local" required aria-label={t.when} min={toField(Date.now())} value={toField(at)}
     onInput={(e) => { const at = new Date(e.currentTarget.value).getTime(); if (at) set(at); }} /></label>
 );

@@ -6,6 +6,7 @@ import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
+import { openMissed } from '../catchup/own.ts';
 import { readThrough, wasRead } from '../dialogs/list.tsx';
 import { PersonFace } from '../look/face.tsx';
 import { openPerson } from '../profiles/open.tsx';
@@ -13,6 +14,8 @@ import { date, sameDay, t } from '../text/index.ts';
 import { Bubble, Unsent } from './bubble.tsx';
 
 const pause = 5 * 60_000;
+/** So many new messages are more than a screen, and worth summing up. */
+const many = 12;
 
 /** Fresh is what was new when the chat was opened. It is marked until the chat is left. */
 export interface Fresh { after: number; count: number }
@@ -34,6 +37,9 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
       out.push(<li class="day" key={`day ${first.seq}`}><time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{date(first.at)}</time></li>);
     }
     if (i === line) out.push(<li class="new" key="new">{t.newMessages(fresh!.count)}</li>);
+    if (i === line && fresh!.count >= many) {
+      out.push(<li class="sum" key="sum"><button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(d.conversation_id!, fresh!.after)}>{t.whatMissed}</button></li>);
+    }
     let end = i + 1;
     while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!)) end++;
     const turn = rows.slice(i, end);

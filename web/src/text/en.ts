@@ -32,6 +32,8 @@ export const en = {
   newChat: 'New chat, group or channel',
   search: 'Search',
   searchChats: 'Search chats, people and messages',
+  whatMissed: 'What did I miss?',
+  remindMe: 'Remind me',
   searchHere: 'Search in this chat',
   endSearch: 'Close search',
   whichChats: 'Which chats',

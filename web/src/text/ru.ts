@@ -31,6 +31,8 @@ export const ru: Text = {
   newChat: 'Новый чат, группа или канал',
   search: 'Поиск',
   searchChats: 'Поиск чатов, людей и сообщений',
+  whatMissed: 'Что было без меня?',
+  remindMe: 'Напомнить',
   searchHere: 'Поиск в этом чате',
   endSearch: 'Закрыть поиск',
   whichChats: 'Какие чаты',

@@ -31,6 +31,8 @@ export const zh: Text = {
   newChat: '新建聊天、群组或频道',
   search: '搜索',
   searchChats: '搜索聊天、联系人和消息',
+  whatMissed: '我错过了什么？',
+  remindMe: '提醒我',
   searchHere: '在此聊天中搜索',
   endSearch: '关闭搜索',
   whichChats: '筛选聊天',

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
 import { takesCaption } from '../files/content.ts';
+import { openRemind } from '../catchup/own.ts';
 import { openMenu, type Item, type placeOf } from '../look/menu.tsx';
 import { Radio } from '../look/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
@@ -53,6 +54,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     Boolean(poll && !isOver(poll)) && (mine || moderates) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id, seq }) },
     rights.includes('PIN') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation_id, { type: 'MessageSent', seq, at: item.at, body: {} } as Message, !pinned) },
     kept && { icon: 'box', name: say.toFolder, act: () => askFor({ title: say.toFolder, field: say.folder, first: kept.folder, most: 32, action: t.save, optional: true, done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }) }) },
+    d && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at) },
     copying(item),
     ...against(item, item, rights, { seq }),
     (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, remove) },

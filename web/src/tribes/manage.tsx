@@ -3,6 +3,7 @@
 import { call } from '../api/link.ts';
 import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
+import { openMissed } from '../catchup/own.ts';
 import { forEver, mute } from '../dialogs/menu.ts';
 import { itemsOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
@@ -55,6 +56,7 @@ export const askToJoin = ({ conversation_id, question }: Pick<Known, 'conversati
 export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
   const d = dialog(tribe.conversation_id);
   openMenu(at, say.thisTribe, [
+    { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
     { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
     d && (isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
     tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },

@@ -1,0 +1,55 @@
+package conversation
+
+import (
+	"cmp"
+	"strings"
+	"unicode"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Pins has the pinned messages. Only the feature pins writes them.
+var Pins = entity.TableBy[pb.PinnedMessageKey]()
+
+// PollMark is the type of the text entity that tells clients that a text is a poll. The entity covers the question.
+const PollMark = "poll"
+
+// maxQuoteChars is the length of a quote: a long sentence or two.
+const maxQuoteChars = 240
+
+// Quote returns the beginning of a message that the caller was given by MessageWithin, or nil if it has no content for them.
+func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
+	c := sent.Content
+	if c.GetType() == nil {
+		return nil
+	}
+	fields := c.ProtoReflect()
+	return &pb.Quote{
+		ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil,
+		Type: string(fields.WhichOneof(fields.Descriptor().Oneofs().ByName("type")).Name()),
+		Text: beginning(cmp.Or(LastingWords(c), c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
+	}
+}
+
+// LastingWords is Words without the caption of a picture that may be seen only once.
+func LastingWords(c *pb.Content) string {
+	if c.GetImage().GetOnce() {
+		return ""
+	}
+	return Words(c)
+}
+
+// beginning shortens a text. In one line it cannot pass for the message of somebody else.
+func beginning(text string) string {
+	left := maxQuoteChars
+	for i := range text {
+		if left--; left < 0 {
+			text = text[:i] + "…"
+			break
+		}
+	}
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)
+	}), " ")
+}

@@ -1,0 +1,97 @@
+// Package catchup tells people what they have missed, without a model. stretch.go reads messages as the caller may see them, and
+// rank.go picks those that matter.
+package catchup
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is catching up.
+var Feature = entity.Feature{Name: "catchup", Parts: []entity.Part{
+	entity.Query(missed),
+	entity.Query(overview),
+}, Trial: entity.Trial{Values: map[string][]string{"from": {"0", "1"}, "since": {"0"}}}}
+
+const (
+	// The highlights of one conversation. More than 20 would be a second history.
+	defaultHighlights = 7
+	maxHighlights     = 20
+	// An overview fills about two screens.
+	overviewDialogs    = 8
+	overviewHighlights = 3
+)
+
+func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
+	me, err := conversation.RequireReader(v)
+	if err != nil {
+		return nil, err
+	}
+	from := req.From
+	switch {
+	case req.Since < 0 || req.Since != 0 && from != 0:
+		return nil, entity.Errorf(entity.Invalid, "a stretch begins either at a seq or at a time after 1970")
+	case req.Since != 0:
+		from = v.FirstSince(req.Since)
+	case from != 0:
+	case me.Role == pb.Role_ROLE_UNSPECIFIED: // Nothing is unread for somebody who has left.
+		return &pb.MissedResponse{ConversationId: v.Self().ID}, nil
+	default:
+		from = conversation.ReadTo(v, me).Seq + 1
+	}
+	s := &stretch{v: v, me: me, reach: v.Reach(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
+	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.
+	return s.sum(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
+}
+
+// An unread is a dialog with what decides its place in the overview.
+type unread struct {
+	id   uint64
+	rank int
+	at   int64
+}
+
+func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	all := unreadDialogs(v)
+	slices.SortStableFunc(all, func(a, b unread) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
+	resp := &pb.MissedOverviewResponse{Others: uint32(max(0, len(all)-overviewDialogs))}
+	for _, d := range all[:min(len(all), overviewDialogs)] {
+		// After an error the user is no longer a member, or the conversation is damaged. The others can be shown.
+		if m, _ := entity.Ask[*pb.MissedResponse](v, &pb.MissedRequest{ConversationId: d.id, Limit: overviewHighlights}); len(m.GetHighlights()) > 0 {
+			resp.Dialogs = append(resp.Dialogs, m)
+		}
+	}
+	return resp, nil
+}
+
+// unreadDialogs looks at as many dialogs as one request may, which is all of them for almost every user.
+func unreadDialogs(v *entity.View) (all []unread) {
+	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 2
+	for key, d := range user.Dialogs.Scan(v, nil) {
+		if left--; left < 0 {
+			break
+		}
+		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
+			continue
+		}
+		seen, _ := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: key.Conversation, Count: true}) // After an error nothing is unread.
+		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
+		case seen.GetMentions() > 0:
+			all = append(all, unread{key.Conversation, 2, seen.At})
+		case seen.GetUnread() == 0 || aside:
+		case d.Peer != "":
+			all = append(all, unread{key.Conversation, 1, seen.At})
+		default:
+			all = append(all, unread{key.Conversation, 0, seen.At})
+		}
+	}
+	return all
+}

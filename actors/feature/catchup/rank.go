@@ -1,0 +1,108 @@
+package catchup
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/pb"
+	"kith/actors/wording"
+)
+
+const (
+	maxWriters = 8
+	maxTopics  = 5
+	// several is the least number of replies, of reactions, or of topics in a message that is a reason.
+	several = 2
+	// With fewer highlights than leastHighlights, the latest messages are added.
+	leastHighlights = 3
+)
+
+// sum returns what the stretch comes to.
+func (s *stretch) sum(limit int) *pb.MissedResponse {
+	resp := &pb.MissedResponse{ConversationId: s.v.Self().ID, Messages: uint32(len(s.messages)), Partial: s.partial, Writers: s.writers()}
+	all := slices.Concat(s.messages, s.earlier)
+	var topics wording.Topics
+	for i, m := range all {
+		gist := topics.Add(conversation.LastingWords(m.sent.Content))
+		// In a channel nobody can answer, and the question of a poll is answered by votes.
+		if gist.Asks && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
+			m.because(pb.Highlight_UNANSWERED)
+		}
+		if gist.NamesTime {
+			m.because(pb.Highlight_NAMES_A_TIME)
+		}
+	}
+	words, having := topics.Top(maxTopics)
+	for i, m := range all {
+		m.weigh(having[i])
+	}
+	if resp.Topics = words; len(s.messages) > 0 {
+		resp.Since = s.v.Happened(s.messages[len(s.messages)-1].Event).UnixMilli()
+	}
+	for _, m := range pick(all, limit) {
+		resp.Highlights = append(resp.Highlights, &pb.Highlight{
+			Quote: conversation.Quote(s.v, m.Event, m.sent), Reasons: m.reasons, Replies: m.replies, Reactions: m.reactions,
+		})
+	}
+	return resp
+}
+
+func (s *stretch) writers() (all []*pb.MissedWriter) {
+	byID := map[string]*pb.MissedWriter{}
+	for _, m := range s.messages {
+		if m.By == "" {
+			continue
+		}
+		if byID[m.By] == nil {
+			byID[m.By] = &pb.MissedWriter{UserId: m.By}
+			all = append(all, byID[m.By])
+		}
+		byID[m.By].Messages++
+	}
+	slices.SortStableFunc(all, func(a, b *pb.MissedWriter) int { return cmp.Compare(b.Messages, a.Messages) })
+	return all[:min(len(all), maxWriters)]
+}
+
+// weigh gives a message its last reasons and its score. What is meant for the reader counts most, then what others have singled
+// out. What an author can do alone, with a question mark or a time, counts least.
+func (m *message) weigh(topics int) {
+	if m.replies >= several {
+		m.because(pb.Highlight_DISCUSSED)
+	}
+	if m.reactions >= several {
+		m.because(pb.Highlight_LIKED)
+	}
+	if topics >= several {
+		m.because(pb.Highlight_ON_TOPIC)
+	}
+	slices.Sort(m.reasons)
+	const enough = 10 // replies or reactions
+	for _, reason := range m.reasons {
+		m.score += [...]int{
+			pb.Highlight_MENTIONS_YOU: 200, pb.Highlight_REPLIES_TO_YOU: 150, pb.Highlight_PINNED: 60, pb.Highlight_GATHERING: 50, pb.Highlight_POLL: 40,
+			pb.Highlight_DISCUSSED: 14 + 4*int(min(m.replies, enough)), pb.Highlight_LIKED: 10 + 3*int(min(m.reactions, enough)),
+			pb.Highlight_UNANSWERED: 20, pb.Highlight_NAMES_A_TIME: 12, pb.Highlight_ON_TOPIC: 2 * topics,
+		}[reason]
+	}
+}
+
+// pick returns the best messages. Each one lowers the others of its author by a third, so that nobody can fill the list.
+func pick(all []*message, limit int) (best []*message) {
+	for len(best) < limit && len(all) > 0 {
+		m := slices.MaxFunc(all, func(a, b *message) int { return cmp.Or(a.score-b.score, cmp.Compare(a.Seq, b.Seq)) })
+		if len(m.reasons) == 0 {
+			if len(best) >= leastHighlights {
+				break
+			}
+			m.because(pb.Highlight_LATEST)
+		}
+		best, all = append(best, m), slices.DeleteFunc(all, func(other *message) bool { return other == m })
+		for _, other := range all {
+			if other.By == m.By {
+				other.score -= other.score / 3
+			}
+		}
+	}
+	return best
+}

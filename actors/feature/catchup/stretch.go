@@ -1,0 +1,181 @@
+package catchup
+
+import (
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxMessages bounds the latest messages that are read. For a post its author and its comments are asked, too.
+	maxMessages = 500
+	maxPosts    = 200
+	// Before them, so many rows of mentions are read, and so many of the caller's are taken.
+	maxMentionRows = 2000
+	maxEarlier     = maxHighlights
+)
+
+// A stretch is a part of a log as one person may see it. Its limits count hidden messages, too, but never what they contain.
+type stretch struct {
+	v     *entity.View
+	me    *pb.Member
+	reach entity.Reach
+	from  uint64
+
+	messages []*message // of others, the latest first
+	earlier  []*message // mentions and pins from before those
+	partial  bool
+	bySeq    map[uint64]*message
+	blocked  map[string]bool // by the caller
+}
+
+// A message has what is known of one, apart from its words.
+type message struct {
+	*entity.Event
+	sent      *pb.MessageSent
+	reasons   []pb.Highlight_Reason
+	replies   uint32
+	reactions uint32
+	answered  bool // in a direct conversation: the caller has written since
+	score     int
+}
+
+func (s *stretch) read() {
+	first := s.readLatest()
+	if s.partial {
+		s.readMentions(first)
+	}
+	for key, pin := range conversation.Pins.Scan(s.v, nil) { // There are few.
+		if pin.Seq >= s.from && pin.By != s.me.Number && s.reach.Covers(pin.Seq) {
+			s.include(key.Seq).because(pb.Highlight_PINNED)
+		}
+	}
+	for _, m := range slices.Concat(s.messages, s.earlier) {
+		s.examine(m)
+	}
+}
+
+// readLatest returns the first seq that it has looked at.
+func (s *stretch) readLatest() (first uint64) {
+	left, wrote, replies := maxMessages, false, map[uint64]uint32{}
+	if conversation.HasPosts(s.v) {
+		left = maxPosts
+	}
+	direct := conversation.Of(s.v).GetType() == pb.Conversation_DIRECT
+	for _, in := range slices.Backward(s.reach.Intervals) {
+		end := s.v.Head().Seq
+		if in.Through != 0 {
+			end = min(end, in.Through)
+		}
+		if end < s.from || s.partial {
+			break
+		}
+		s.v.MessagesBefore(end+1, func(e *entity.Event) bool {
+			if e.Seq < max(s.from, in.From) {
+				return false
+			}
+			if s.partial = left == 0; s.partial {
+				return false
+			}
+			left, first = left-1, e.Seq
+			m := s.open(e)
+			if m == nil {
+				return true
+			}
+			if replies[m.sent.ReplyTo]++; e.By == s.me.UserId {
+				wrote = true
+			} else {
+				m.replies, m.answered = replies[e.Seq], direct && wrote
+				s.messages, s.bySeq[e.Seq] = append(s.messages, m), m
+			}
+			return true
+		})
+	}
+	return first
+}
+
+// readMentions finds the messages before a seq that mention the caller.
+func (s *stretch) readMentions(before uint64) {
+	left := maxMentionRows
+	for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
+		if left--; left < 0 || key.Seq < s.from || len(s.earlier) == maxEarlier {
+			return
+		}
+		if slices.Contains(row.Members, s.me.Number) {
+			s.include(key.Seq)
+		}
+	}
+}
+
+// include returns a message that may be older than the latest ones, or nil.
+func (s *stretch) include(seq uint64) *message {
+	if m := s.bySeq[seq]; m != nil {
+		return m
+	}
+	m := s.open(s.v.Event(seq))
+	if m != nil {
+		s.earlier, s.bySeq[seq] = append(s.earlier, m), m
+	}
+	return m
+}
+
+// open returns a message as History would show it, or nil if it is not for the caller.
+func (s *stretch) open(e *entity.Event) *message {
+	if e == nil || !s.reach.Allows(e.Seq) {
+		return nil
+	}
+	s.reach.Trim(e)
+	sent, ok := e.Body.(*pb.MessageSent)
+	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) {
+		return nil
+	}
+	return &message{Event: e, sent: sent}
+}
+
+// avoids reports whether the caller has blocked an author. Without an answer they may have.
+func (s *stretch) avoids(author string) bool {
+	yes, known := s.blocked[author]
+	if !known && author != "" && author != s.me.UserId {
+		said, err := entity.Ask[*pb.AvoidsResponse](s.v, &pb.AvoidsRequest{UserId: author})
+		yes = err != nil || said.Yes
+		s.blocked[author] = yes
+	}
+	return yes
+}
+
+// examine adds what the rows about a message say.
+func (s *stretch) examine(m *message) {
+	if slices.Contains(conversation.Mentioned(m.sent), s.me.UserId) {
+		m.because(pb.Highlight_MENTIONS_YOU)
+	}
+	if m.sent.ReplyTo != 0 {
+		if to, _, err := conversation.MessageWithin(s.v, m.sent.ReplyTo, s.reach); err == nil && to.By == s.me.UserId {
+			m.because(pb.Highlight_REPLIES_TO_YOU)
+		}
+	}
+	if slices.ContainsFunc(m.sent.Content.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == conversation.PollMark }) {
+		m.because(pb.Highlight_POLL)
+	}
+	if counts, ok := conversation.ReactionCounts.Get(s.v, pb.ReactionCountsKey{Seq: m.Seq}); ok && s.reach.Covers(counts.Seq) {
+		for _, r := range counts.Emoji {
+			m.reactions += r.Count
+		}
+	}
+	if s.me.Role == pb.Role_ROLE_UNSPECIFIED || !conversation.HasPosts(s.v) { // Who has left does not learn what has become of a post.
+		return
+	}
+	if g, _ := conversation.Gatherings.Get(s.v, pb.GatheringKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
+		m.because(pb.Highlight_GATHERING)
+	}
+	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](s.v, &pb.GlanceAtThreadRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
+	m.replies += thread.GetTotal()
+}
+
+// because adds a reason to a message, which may be nil.
+func (m *message) because(reason pb.Highlight_Reason) {
+	if m != nil {
+		m.reasons = append(m.reasons, reason)
+	}
+}

@@ -1,0 +1,126 @@
+// Package reminders brings a message back to a person at a time that they choose. A reminder is a row and a timer of the user.
+// The conversation never learns of it, and the user never stores the text.
+package reminders
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is reminders.
+var Feature = entity.Feature{Name: "reminders", Parts: []entity.Part{
+	entity.Command(set),
+	entity.Command(cancel),
+	entity.Query(list),
+	entity.Command(fire),
+	entity.Query(quote),
+}}
+
+const (
+	day = 24 * time.Hour
+	// maxAhead is long enough for a birthday.
+	maxAhead = 366 * day
+	// maxReminders bounds those of a user, with the due ones. 50 quotes fit into a frame, whatever they contain.
+	maxReminders = 50
+)
+
+// This key is used by the table of reminders.
+var _ = entity.NewSpan("reminder_life", 30*day, entity.Setting[time.Duration]{Least: day, Most: 366 * day,
+	About: "is how long a reminder is listed after its time, unless the person ends it. 30 d: longer than a holiday."})
+
+func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if _, err := entity.Ask[*pb.ReminderQuoteResponse](tx, &pb.ReminderQuoteRequest{ConversationId: req.ConversationId, Seq: req.Seq}); err != nil {
+		return nil, err
+	}
+	key := pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}
+	old, had := user.Reminders.Get(tx, key)
+	switch {
+	case req.At <= 0 || req.At > tx.Now().Add(maxAhead).UnixMilli():
+		return nil, entity.Errorf(entity.Invalid, "a reminder needs a time within the next %d days", maxAhead/day)
+	case old.GetAt() == req.At:
+		return &pb.SetReminderResponse{}, nil // Nothing changes, so there is no event.
+	case !had && count(tx) >= maxReminders:
+		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d reminders; end one first", maxReminders)
+	}
+	user.Reminders.Put(tx, key, &pb.Reminder{At: req.At})
+	wake(tx, key, req.At)
+	tx.Emit(&pb.RemindersChanged{})
+	return &pb.SetReminderResponse{}, nil
+}
+
+func count(v entity.Viewer) (n int) {
+	for range user.Reminders.Scan(v, nil) {
+		n++
+	}
+	return n
+}
+
+// wake sets a timer that names no device, because the one that has made the reminder may be gone by then.
+func wake(tx *entity.Tx, key pb.ReminderKey, at int64) {
+	tx.TellAtUnsigned(key.AppendTo(nil), time.UnixMilli(at), &pb.FireReminderRequest{ConversationId: key.Conversation, Seq: key.Message})
+}
+
+func cancel(tx *entity.Tx, req *pb.CancelReminderRequest) (*pb.CancelReminderResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	if key := (pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}); user.Reminders.Has(tx, key) {
+		user.Reminders.Delete(tx, key)
+		tx.CancelTold(key.AppendTo(nil), &pb.FireReminderRequest{})
+		tx.Emit(&pb.RemindersChanged{})
+	}
+	return &pb.CancelReminderResponse{}, nil
+}
+
+func list(v *entity.View, _ *pb.ListRemindersRequest) (*pb.ListRemindersResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListRemindersResponse{}
+	for key, row := range user.Reminders.Scan(v, nil) {
+		item := &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0}
+		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: key.Conversation}); !d.GetSettings().GetHidden() {
+			said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // After a refusal there is no quote.
+			item.Quote = said.GetQuote()
+		}
+		resp.Reminders = append(resp.Reminders, item)
+	}
+	slices.SortStableFunc(resp.Reminders, func(a, b *pb.ReminderItem) int { return cmp.Compare(a.At, b.At) })
+	return resp, nil
+}
+
+func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse, error) {
+	key := pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}
+	switch row, ok := user.Reminders.Get(tx, key); {
+	case !ok || row.FiredAt != 0:
+	case tx.Now().UnixMilli() < row.At:
+		wake(tx, key, row.At) // The timer ran too early.
+	default:
+		user.Reminders.Put(tx, key, &pb.Reminder{At: row.At, FiredAt: tx.Now().UnixMilli()})
+		tx.EmitUnsigned(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
+	}
+	return &pb.FireReminderResponse{}, nil
+}
+
+func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteResponse, error) {
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	e, sent, err := conversation.Message(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	if sent.Revoked {
+		return nil, conversation.Revoked(req.Seq)
+	}
+	return &pb.ReminderQuoteResponse{Quote: conversation.Quote(v, e, sent)}, nil
+}

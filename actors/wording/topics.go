@@ -1,0 +1,155 @@
+package wording
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+const (
+	// maxGistBytes is how much of a text is read: what it is about is mostly said at its beginning.
+	maxGistBytes = 600
+	// leastTopicLetters leaves out short words, of which too many mean nothing.
+	leastTopicLetters = 4
+	// leastTexts is how many texts must have a word before they are about it.
+	leastTexts = 2
+	// leastQuestionTerms leaves out "really?".
+	leastQuestionTerms = 3
+)
+
+// Words are listed as terms, between spaces. There are lists for English, Russian and Chinese.
+const (
+	commonWords = ` about actually after again also always another anybody anyone anything around back been before being best better both bring came cant come coming
+ could didn does doesn doing done dont down each else even ever every everybody everyone everything first from getting give going gonna good great haha have haven hello here
+ into just keep know last later left like little look looks love made make many maybe mean might mine more most much must need never next nice nobody nothing okay once only other
+ ours over people please pretty quite really right said same says should since some somebody someone something soon sorry sounds still such sure take tell than thank thanks that
+ their them then there these they thing things think this those though thought three through time today until very want wasn week well went were what when where which while
+ whole will with without would yeah yesterday your yours
+ более больше будет будем буду будут была были было быть ваша ваши весь вообще всего всегда всем всех вчера давай давайте даже если есть зачем здесь знаю именно какая какие
+ какой когда конечно который которые куда лучше меня много может можно могу надо наша наши него нибудь ничего нужно один одна опять очень пока пожалуйста после потом потому почему
+ привет просто пусть сама сами себе себя сегодня сейчас сколько спасибо тебе тебя теперь тогда тоже только точно хорошо хочу чего через чтобы этим этих этого этой этом этот `
+	commonHan = "的了是我你您他她它们在有不也都就和吗呢吧啊哈这那个么什怎没还很要好去说可以谢一"
+	timeWords = ` tomorrow tonight monday tuesday wednesday thursday friday saturday sunday noon midnight deadline
+ january february april june july august september october november december
+ завтра послезавтра понедельник понедельника вторник вторника среду среды четверг четверга пятницу пятницы субботу субботы воскресенье воскресенья полдень дедлайн
+ января февраля марта апреля мая июня июля августа сентября октября ноября декабря
+ 明天 后天 今晚 明晚 明早 周一 周二 周三 周四 周五 周六 周日 周末 星期 下周 截止 `
+)
+
+// A Topics finds the words that some texts are about: those that several of them have, in any form.
+type Topics struct {
+	terms  Terms
+	byTerm map[string]*topic // nil for a word that cannot be one
+	byStem map[string]*topic
+	timely map[string]bool
+	all    []*topic
+	texts  int
+}
+
+type topic struct {
+	word     string // as it was written first, in small letters
+	unspaced bool
+	in       []int // the texts that have it
+}
+
+// A Gist is what a text does, as far as its words show it.
+type Gist struct{ Asks, NamesTime bool }
+
+// Add reads the next text.
+func (t *Topics) Add(text string) (g Gist) {
+	if t.byTerm == nil {
+		t.byTerm, t.byStem, t.timely = map[string]*topic{}, map[string]*topic{}, map[string]bool{}
+		for word := range strings.FieldsSeq(commonWords + timeWords) {
+			t.byTerm[word] = nil
+		}
+		for word := range strings.FieldsSeq(timeWords) {
+			t.timely[word] = true
+		}
+	}
+	text = prose(text)
+	t.terms.Split(text)
+	for i, term := range t.terms.all {
+		g.NamesTime = g.NamesTime || t.timely[string(t.terms.At(i))]
+		if found := t.topicOf(i, text[term.From:term.To]); found != nil && (len(found.in) == 0 || found.in[len(found.in)-1] != t.texts) {
+			found.in = append(found.in, t.texts)
+		}
+	}
+	t.texts++
+	return Gist{Asks: strings.ContainsAny(text, "?？؟") && t.terms.Len() >= leastQuestionTerms, NamesTime: g.NamesTime || namesHour(text)}
+}
+
+// prose returns the beginning of a text, without links and usernames.
+func prose(text string) string {
+	fields := strings.Fields(strings.ToValidUTF8(text[:min(len(text), maxGistBytes)], ""))
+	return strings.Join(slices.DeleteFunc(fields, func(f string) bool { return f[0] == '@' || strings.Contains(f, "://") }), " ")
+}
+
+func (t *Topics) topicOf(i int, written string) *topic {
+	if found, known := t.byTerm[string(t.terms.At(i))]; known {
+		return found
+	}
+	term, unspaced := string(t.terms.At(i)), t.terms.Unspaced(i)
+	t.byTerm[term] = nil
+	switch letters := utf8.RuneCountInString(term); {
+	case unspaced && (letters < 2 || strings.ContainsAny(term, commonHan)):
+		return nil
+	case unspaced:
+		written = term
+	case letters < leastTopicLetters || strings.ContainsFunc(term, unicode.IsDigit) || len(term) >= maxTermBytes || len(written) > 2*maxTermBytes:
+		return nil
+	}
+	stem := cmp.Or(stemOf([]byte(term)), term)
+	if t.byStem[stem] == nil {
+		t.byStem[stem] = &topic{word: strings.ToLower(written), unspaced: unspaced}
+		t.all = append(t.all, t.byStem[stem])
+	}
+	t.byTerm[term] = t.byStem[stem]
+	return t.byStem[stem]
+}
+
+// Top returns up to n words, the most frequent first, and how many of them each text has.
+func (t *Topics) Top(n int) (words []string, having []int) {
+	having = make([]int, t.texts)
+	all := slices.DeleteFunc(slices.Clone(t.all), func(one *topic) bool { return len(one.in) < leastTexts })
+	slices.SortStableFunc(all, func(a, b *topic) int { return len(b.in) - len(a.in) })
+	for i, one := range all {
+		// Pairs of characters that overlap in the same texts are one word: 图书 and 书馆 are 图书馆.
+		if first, size := utf8.DecodeRuneInString(one.word); i > 0 && one.unspaced && slices.Equal(one.in, all[i-1].in) {
+			if last := &words[len(words)-1]; strings.HasSuffix(*last, string(first)) && len(*last) < maxTermBytes/2 {
+				*last += one.word[size:]
+				continue
+			}
+		}
+		if len(words) == n {
+			break
+		}
+		words = append(words, one.word)
+		for _, text := range one.in {
+			having[text]++
+		}
+	}
+	return words, having
+}
+
+// namesHour reports whether a text has a time like 18:30, 7 pm or 3点.
+func namesHour(text string) bool {
+	isDigit := func(i int) bool { return i < len(text) && '0' <= text[i] && text[i] <= '9' }
+	for i := range len(text) {
+		if !isDigit(i) || isDigit(i+1) {
+			continue
+		}
+		if strings.HasPrefix(text[i+1:], ":") && isDigit(i+2) && isDigit(i+3) && !isDigit(i+4) {
+			return true
+		}
+		rest := strings.TrimPrefix(text[i+1:], " ")
+		for _, unit := range [...]string{"am", "pm", "AM", "PM", "o'clock", "утра", "вечера", "点", "點"} {
+			after, ok := strings.CutPrefix(rest, unit)
+			if next, _ := utf8.DecodeRuneInString(after); ok && !unicode.In(next, unicode.Latin, unicode.Cyrillic) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,34 @@
+package wording
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestAGistKnowsQuestionsAndTimes(t *testing.T) {
+	for text, want := range map[string]Gist{
+		"Who has the key?": {Asks: true}, "谁有钥匙？": {Asks: true}, "really?": {}, "look at this https://example.com/a?b=10:30": {},
+		"at 18:30": {NamesTime: true}, "7pm.": {NamesTime: true}, "On Friday": {NamesTime: true}, "Придёшь в субботу?": {true, true}, "下午3点见": {NamesTime: true},
+		"我们明天见": {NamesTime: true}, "we won 3:1": {}, "2 amps": {}, "1:1000": {}, "": {},
+	} {
+		if got := new(Topics).Add(text); got != want {
+			t.Errorf("Add(%q) = %+v, want %+v", text, got, want)
+		}
+	}
+}
+
+func TestTopicsAreWordsThatSeveralTextsHave(t *testing.T) {
+	for _, c := range []struct{ texts, want []string }{
+		{[]string{"Tents would be good", "I would bring a tent to the café", "tent, Cafe, @robert", "kayak kayak kayak @robert"}, []string{"tents", "café"}},
+		{[]string{"Палатка будет", "а палатки будет две"}, []string{"палатка"}},
+		{[]string{"我们去图书馆吧", "我们的图书馆关门了"}, []string{"图书馆"}},
+	} {
+		var topics Topics
+		for _, text := range c.texts {
+			topics.Add(text)
+		}
+		if got, _ := topics.Top(5); !slices.Equal(got, c.want) {
+			t.Errorf("the topics of %q are %q, want %q", c.texts, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+// What was missed in one conversation: who wrote how much, about what, and the messages that matter, each with its reasons.
+
+import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
+import { ChatFace, PersonFace } from '../look/face.tsx';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { closeSheet } from '../look/sheet.tsx';
+import { dialog, nameOf, person } from '../store/state.ts';
+import { dated, moment, number } from '../text/index.ts';
+import { toMessage, wordsOf, writerOf } from './quotes.ts';
+import { say } from './words.ts';
+
+export const quotesOf = (m?: MissedResponse | null) => m?.highlights?.map((h) => h.quote!) ?? [];
+
+export const howMany = ({ messages = 0, partial }: MissedResponse) => (partial ? say.moreThan : say.messages)(messages);
+
+export const Writers = ({ of }: { of: MissedResponse }) => ((of.writers?.length ?? 0) < 2 ? null : (
+  <ul class="scribes" aria-label={say.whoWrote}>
+    {of.writers!.map(({ user_id = '', messages = 0 }) => (
+      <li key={user_id} class="small"><PersonFace id={user_id} size={22} /><bdi class="cut">{nameOf(person(user_id)).split(' ')[0]}</bdi><span class="faint num">{number(messages)}</span></li>
+    ))}
+  </ul>
+));
+
+export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) => void }) => (of.topics ? (
+  <p class="themes" role="group" aria-label={say.topics}>
+    {of.topics.map((word) => <button key={word} class="chip" onClick={() => seek(word)}><Icon name="search" small /><bdi class="cut">{word}</bdi></button>)}
+  </p>
+) : null);
+
+export const Highlights = ({ of }: { of: MissedResponse }) => <ol class="excerpts">{of.highlights?.map((h) => <One key={h.quote!.seq} item={h} />)}</ol>;
+
+const icons: Partial<Record<HighlightReason, IconName>> = {
+  MENTIONS_YOU: 'at', REPLIES_TO_YOU: 'reply', PINNED: 'pin', GATHERING: 'event', POLL: 'poll', UNANSWERED: 'flag', DISCUSSED: 'chats', LIKED: 'heart', NAMES_A_TIME: 'clock', ON_TOPIC: 'star',
+};
+
+/** So many reasons are shown. The server sends the best ones first. */
+const mostReasons = 2;
+
+function One({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }: { item: Highlight }) {
+  const d = dialog(quote.conversation_id!);
+  const because = (r: HighlightReason) => (r === 'DISCUSSED' ? say.replies(replies) : r === 'LIKED' ? say.reactions(reactions) : say.reasons[r]);
+  return (
+    <li><a href={toMessage(quote)} onClick={closeSheet}>
+      {quote.by || !d ? <PersonFace id={quote.by ?? ''} size={32} /> : <ChatFace dialog={d} size={32} />}
+      <span class="grow">
+        <span class="byline"><b class="cut" dir="auto">{writerOf(quote)}</b><When at={quote.at} /></span>
+        <span class="three" dir="auto">{wordsOf(quote)}</span>
+        <span class="because">{reasons.slice(0, mostReasons).map((r) => (
+          <span key={r} class={r === 'MENTIONS_YOU' || r === 'REPLIES_TO_YOU' ? 'foryou' : undefined}>{icons[r] && <Icon name={icons[r]} small />}{because(r)}</span>
+        ))}</span>
+      </span>
+    </a></li>
+  );
+}
+
+export const When = ({ at = 0 }: { at?: number }) => <time class="tiny faint" dateTime={new Date(at).toISOString()} title={moment(at)}>{dated(at)}</time>;

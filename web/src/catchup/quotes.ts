@@ -1,0 +1,32 @@
+// Quotes of messages. They are never kept on the device, and are asked for again when one of them may have changed.
+
+import type { Quote } from '../api/types.gen.ts';
+import { authorOf } from '../dialogs/list.tsx';
+import { toChat, toTribe } from '../route.ts';
+import { alters, removes } from '../search/hits.ts';
+import { dialog, me, nameOf, person } from '../store/state.ts';
+import type { Heard } from '../store/sync.ts';
+import { t } from '../text/index.ts';
+import { shifts } from '../tribes/asked.ts';
+
+type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by'>;
+
+export const toMessage = ({ conversation_id = 0, seq = 0 }: Where) =>
+  (dialog(conversation_id)?.info?.type === 'TRIBE' ? toTribe(conversation_id, ...(seq ? [seq] : [])) : toChat(conversation_id, seq));
+
+/** touches says whether an event may have changed one of some messages, or who may read it. */
+export const touches = (event: Heard, all: readonly Where[]) => all.some(({ conversation_id, seq }) =>
+  removes(event, { conversation_id, seq }) || alters(event, { conversation_id, seq }) || shifts(event, conversation_id));
+
+export function writerOf({ conversation_id = 0, by = '' }: Where): string {
+  const d = dialog(conversation_id);
+  return by === me.value ? t.you : d ? authorOf(d, { by, body: {} }) : nameOf(person(by));
+}
+
+/** wordsOf is what a quote says, or else what it is. */
+export function wordsOf({ text, type = '', forwarded }: Quote): string {
+  const kinds: Record<string, string> = {
+    image: t.photo, video: t.video, album: t.album, file: t.file, voice: t.voice, sticker: t.sticker, location: t.location, live: t.liveLocation, contact: t.contact,
+  };
+  return [forwarded && '↪', [kinds[type], text].filter(Boolean).join(' · ') || t.post].filter(Boolean).join(' ');
+}

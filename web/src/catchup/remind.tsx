@@ -1,0 +1,48 @@
+// Asks when a message is to come back.
+
+import { useSignal } from '@preact/signals';
+import { Icon, type IconName } from '../look/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { moments } from '../messages/later.ts';
+import { Time } from '../messages/scheduled.tsx';
+import { post } from '../store/outbox.ts';
+import { serverNow } from '../store/time.ts';
+import { ahead, t } from '../text/index.ts';
+import { timesIn } from './times.ts';
+import { say } from './words.ts';
+
+const hour = 3_600_000;
+
+interface Choice { icon: IconName; name: string; at: number }
+
+export async function askRemind(conversation_id: number, seq: number, text: string, written: number) {
+  const now = serverNow();
+  const named = await timesIn(text, written || now, now).catch(() => []); // Offline, the parser may be missing.
+  const monday = new Date(now);
+  monday.setDate(monday.getDate() + 7 - ((monday.getDay() + 6) % 7));
+  const choices: Choice[] = [
+    ...named.flatMap(({ at, words, exact }): Choice[] => [
+      ...(exact && at - now > 2 * hour ? [{ icon: 'event' as const, name: say.hourBefore(words), at: at - hour }] : []),
+      { icon: 'event', name: say.quoted(words), at },
+    ]),
+    ...moments(now).map(({ when, at }): Choice => ({ icon: 'clock', name: say.moments[when], at })),
+    { icon: 'clock', name: say.nextWeek, at: monday.setHours(9, 0, 0, 0) },
+  ];
+  const set = (at: number) => { closeSheet(); void post('Reminders.Set', { conversation_id, seq, at }); };
+  openSheet(() => {
+    const own = useSignal(Math.ceil((now + 2 * hour) / hour) * hour);
+    return (
+      <Sheet title={t.remindMe}>
+        <ul class="rows whens scroll">
+          {choices.filter(({ at }, i) => choices.findIndex((other) => other.at === at) === i).map(({ icon, name, at }) => (
+            <li key={at}><button class="wide" onClick={() => set(at)}><Icon name={icon} /><span class="grow" dir="auto">{name}</span><span class="small soft num">{ahead(at)}</span></button></li>
+          ))}
+        </ul>
+        <form class="whenever" onSubmit={(e) => { e.preventDefault(); set(own.value); }}>
+          <Time at={own.value} set={(next) => { own.value = next; }} />
+          <button class="button main">{say.remind}</button>
+        </form>
+      </Sheet>
+    );
+  });
+}

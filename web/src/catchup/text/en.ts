@@ -1,0 +1,56 @@
+import { plural } from '../../text/plural.ts';
+
+export const en = {
+  sinceWhen: 'Since when',
+  stretches: { unread: 'Unread', day: 'Last 24 hours', week: 'Last 7 days' },
+  messages: plural('en', { one: '# message', other: '# messages' }),
+  moreThan: plural('en', { other: 'The latest # messages' }),
+  first: (when: string) => `${when} until now`,
+  whoWrote: 'Who wrote how much',
+  topics: 'What it is about',
+  reasons: {
+    MENTIONS_YOU: 'Mentions you', REPLIES_TO_YOU: 'Replies to you', PINNED: 'Pinned', GATHERING: 'Event', POLL: 'Poll', UNANSWERED: 'Question without a reply',
+    NAMES_A_TIME: 'Names a time', ON_TOPIC: 'On the main topic', LATEST: 'Among the latest',
+  } as Record<string, string>,
+  replies: plural('en', { one: '# reply', other: '# replies' }),
+  reactions: plural('en', { one: '# reaction', other: '# reactions' }),
+  nothingSaid: 'Nobody else has written in this time.',
+  failed: 'This could not be loaded.',
+  offline: 'This needs a connection.',
+  details: 'More',
+  caughtUp: 'You have missed nothing',
+  caughtUpSays: 'When messages pile up, the ones that matter are quoted here.',
+  otherChats: plural('en', { one: '# more chat has unread messages.', other: '# more chats have unread messages.' }),
+
+  whoSaid: 'Who said what about…',
+  find: 'Find',
+  nobodySaid: 'Nobody in your chats has written about that',
+  notSought: 'That cannot be looked for. Try a few words.',
+  similar: 'with similar words',
+  notAll: 'there may be more',
+  more: plural('en', { other: '# more' }),
+
+  reminder: 'Reminder',
+  reminders: 'Reminders',
+  noReminders: 'Choose “Remind me” in the menu of a message, and it comes back when you want it.',
+  remind: 'Remind',
+  quoted: (words: string) => `“${words}”`,
+  hourBefore: (words: string) => `An hour before “${words}”`,
+  moments: { inAnHour: 'In an hour', tonight: 'This evening', tomorrow: 'In the morning' },
+  nextWeek: 'Next week',
+  otherTime: 'Choose another time',
+  later: 'Later',
+  done: 'Done',
+  cancel: 'Cancel the reminder',
+  gone: 'The message of this reminder cannot be shown.',
+
+  sumUp: (name: string) => `Ask ${name} to sum it up`,
+  sumUpQuestion: (chat: string) => `What did I miss in “${chat}”?`,
+  saidQuestion: (words: string) => `Who said what about ${words}?`,
+  whatToDo: (name: string) => `Ask ${name} what there is to do`,
+  remindersQuestion: 'I asked to be reminded of these messages. What do I have to do, and by when?',
+  advise: (name: string) => `Ask ${name} what suits me`,
+  adviseQuestion: 'Which of the tribes and events that are recommended to me suit me best, and why?',
+};
+
+export type Words = typeof en;
