@@ -56,8 +56,10 @@ func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 // Deserted reports whether all people who could read the conversation were erased. Then nobody needs
 // its name any more either.
 func Deserted(tx *entity.Tx) bool {
-	for range Members.Scan(tx, nil) {
-		return false
+	for _, m := range Members.Scan(tx, nil) {
+		if !entity.IsAssistant(m.UserId) {
+			return false
+		}
 	}
 	info := Info.Edit(tx)
 	info.Name, info.Announcement, info.Roles = "", "", nil

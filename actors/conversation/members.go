@@ -107,6 +107,9 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how p
 	if err := Seatable(tx, user); err != nil {
 		return err
 	}
+	if entity.IsAssistant(user) && info.Type != pb.Conversation_DIRECT && info.Type != pb.Conversation_GROUP {
+		return entity.Errorf(entity.Invalid, "an assistant can only be added to a group")
+	}
 	key, m := enroll(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kith/actors/pb"
 )
 
 // Unlimited is the duration of something that never ends.
@@ -33,6 +35,8 @@ type Policy struct {
 	RunBy string
 	// Push says how the tenant can send notifications.
 	Push PushOffer
+	// Assistants are the users for whom a model answers.
+	Assistants []*pb.AssistantItem
 	// Areas is the operator's *geo.Map; nil: the one that is built in. The kernel does not import that package, so
 	// that its clients need no C compiler.
 	Areas any

@@ -68,7 +68,16 @@ func Office(t Tenant) Ref { return Name(t, "server keys") }
 
 // UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
 // user's row has the subject, so that another one with the same number is refused.
-func UserNumber(t Tenant, subject string) uint64 { return number("user", t, subject) }
+func UserNumber(t Tenant, subject string) uint64 {
+	n := number("user", t, subject)
+	switch {
+	case IsAssistant(subject):
+		return n | firstAssistant
+	case n >= firstAssistant:
+		return n / 2
+	}
+	return n
+}
 
 // SubjectNumber returns the number of a user, or 0 if the subject is not a valid user id.
 func SubjectNumber(t Tenant, subject string) uint64 {

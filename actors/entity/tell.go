@@ -38,7 +38,9 @@ func (tx *Tx) Tell(to Ref, req Message) {
 	if to == tx.ref {
 		panic("entity: an entity must use Continue to tell itself something")
 	}
-	tx.send(to, req)
+	if !to.OfAssistant() {
+		tx.send(to, req)
+	}
 }
 
 // Continue sends a command to the same entity, after commit, so that long work is split into

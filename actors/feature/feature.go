@@ -6,6 +6,7 @@ import (
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
+	"kith/actors/feature/assistants"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/catchup"
@@ -102,4 +103,5 @@ var All = []entity.Feature{
 	encounters.Feature,
 	places.Feature,
 	nearby.Feature,
+	assistants.Feature,
 }

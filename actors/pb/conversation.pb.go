@@ -1207,6 +1207,7 @@ type Conversation struct {
 	LastLink          uint32                  `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"`                          // Id of the latest link.
 	// Numbers of all members who have a custom role with a moderating right, and of some who had one.
 	Moderators    []uint32 `protobuf:"varint,33,rep,packed,name=moderators,proto3" json:"moderators,omitempty"`
+	Assistant     string   `protobuf:"bytes,34,opt,name=assistant,proto3" json:"assistant,omitempty"` // Only of a direct conversation: user id of the assistant that is one of the two.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1463,6 +1464,13 @@ func (x *Conversation) GetModerators() []uint32 {
 		return x.Moderators
 	}
 	return nil
+}
+
+func (x *Conversation) GetAssistant() string {
+	if x != nil {
+		return x.Assistant
+	}
+	return ""
 }
 
 // Permissions contains the lowest role that may perform each action. In a change,
@@ -1884,7 +1892,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xc1\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xdf\n" +
 	"\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
@@ -1928,7 +1936,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\tlast_link\x18  \x01(\rR\blastLink\x12\x1e\n" +
 	"\n" +
 	"moderators\x18! \x03(\rR\n" +
-	"moderators\"k\n" +
+	"moderators\x12\x1c\n" +
+	"\tassistant\x18\" \x01(\tR\tassistant\"k\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

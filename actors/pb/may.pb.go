@@ -45,6 +45,8 @@ const (
 	Act_SEE_NEARBY Act = 12
 	// Where they are, while they share a live location in a conversation. All of its members count as acquainted.
 	Act_SEE_LIVE Act = 13
+	// Show their messages, and their first name, to an assistant. People who may not get answers without them.
+	Act_SHOW_TO_ASSISTANT Act = 14
 )
 
 // Enum value maps for Act.
@@ -64,22 +66,24 @@ var (
 		11: "SEE_NUMBER",
 		12: "SEE_NEARBY",
 		13: "SEE_LIVE",
+		14: "SHOW_TO_ASSISTANT",
 	}
 	Act_value = map[string]int32{
-		"ACT_UNSPECIFIED": 0,
-		"SEE_PROFILE":     1,
-		"SEE_PRESENCE":    2,
-		"SEND_MESSAGE":    3,
-		"INVITE":          4,
-		"CREDIT":          5,
-		"FIND_BY_NUMBER":  6,
-		"SEE_GENDER":      7,
-		"FOLLOW":          8,
-		"SEE_FOLLOWS":     9,
-		"SEE_BIO":         10,
-		"SEE_NUMBER":      11,
-		"SEE_NEARBY":      12,
-		"SEE_LIVE":        13,
+		"ACT_UNSPECIFIED":   0,
+		"SEE_PROFILE":       1,
+		"SEE_PRESENCE":      2,
+		"SEND_MESSAGE":      3,
+		"INVITE":            4,
+		"CREDIT":            5,
+		"FIND_BY_NUMBER":    6,
+		"SEE_GENDER":        7,
+		"FOLLOW":            8,
+		"SEE_FOLLOWS":       9,
+		"SEE_BIO":           10,
+		"SEE_NUMBER":        11,
+		"SEE_NEARBY":        12,
+		"SEE_LIVE":          13,
+		"SHOW_TO_ASSISTANT": 14,
 	}
 )
 
@@ -640,7 +644,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"MutualWave\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at:k\x9a\xb5\x18g\b\xcd\x02\x1a9to let two people write to each other who have both waved*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at*\xe3\x01\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at*\xfa\x01\n" +
 	"\x03Act\x12\x13\n" +
 	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -662,7 +666,8 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"SEE_NUMBER\x10\v\x12\x0e\n" +
 	"\n" +
 	"SEE_NEARBY\x10\f\x12\f\n" +
-	"\bSEE_LIVE\x10\r*j\n" +
+	"\bSEE_LIVE\x10\r\x12\x15\n" +
+	"\x11SHOW_TO_ASSISTANT\x10\x0e*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +

@@ -83,6 +83,92 @@ func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
 }
 
+// An Ending says why an answer has ended. Up to FAILED, the message has the text that had come until then.
+type Generated_Ending int32
+
+const (
+	Generated_ENDING_UNSPECIFIED Generated_Ending = 0
+	Generated_COMPLETE           Generated_Ending = 1
+	Generated_STOPPED            Generated_Ending = 2
+	Generated_SILENT             Generated_Ending = 3  // No piece came for 30 seconds.
+	Generated_TOO_LONG           Generated_Ending = 4  // It took 30 minutes.
+	Generated_TOO_LARGE          Generated_Ending = 5  // It had 128 KB, or as much as the model may write.
+	Generated_FAILED             Generated_Ending = 6  // The model did not answer, or broke off.
+	Generated_BLOCKED            Generated_Ending = 7  // The reviewer has refused the question or the answer.
+	Generated_SELF_HARM          Generated_Ending = 8  // The person may be in danger. Show where they find help.
+	Generated_UNREVIEWED         Generated_Ending = 9  // The reviewer could not be reached.
+	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile.
+	Generated_NOT_AGREED         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
+	Generated_NONE_LEFT          Generated_Ending = 12 // They have used up their questions for now.
+	Generated_BUSY               Generated_Ending = 13 // Too many of their questions are open.
+	Generated_REFUSED            Generated_Ending = 14 // They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know.
+)
+
+// Enum value maps for Generated_Ending.
+var (
+	Generated_Ending_name = map[int32]string{
+		0:  "ENDING_UNSPECIFIED",
+		1:  "COMPLETE",
+		2:  "STOPPED",
+		3:  "SILENT",
+		4:  "TOO_LONG",
+		5:  "TOO_LARGE",
+		6:  "FAILED",
+		7:  "BLOCKED",
+		8:  "SELF_HARM",
+		9:  "UNREVIEWED",
+		10: "WITHDRAWN",
+		11: "NOT_AGREED",
+		12: "NONE_LEFT",
+		13: "BUSY",
+		14: "REFUSED",
+	}
+	Generated_Ending_value = map[string]int32{
+		"ENDING_UNSPECIFIED": 0,
+		"COMPLETE":           1,
+		"STOPPED":            2,
+		"SILENT":             3,
+		"TOO_LONG":           4,
+		"TOO_LARGE":          5,
+		"FAILED":             6,
+		"BLOCKED":            7,
+		"SELF_HARM":          8,
+		"UNREVIEWED":         9,
+		"WITHDRAWN":          10,
+		"NOT_AGREED":         11,
+		"NONE_LEFT":          12,
+		"BUSY":               13,
+		"REFUSED":            14,
+	}
+)
+
+func (x Generated_Ending) Enum() *Generated_Ending {
+	p := new(Generated_Ending)
+	*p = x
+	return p
+}
+
+func (x Generated_Ending) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Generated_Ending) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_messages_messages_proto_enumTypes[1].Descriptor()
+}
+
+func (Generated_Ending) Type() protoreflect.EnumType {
+	return &file_actors_feature_messages_messages_proto_enumTypes[1]
+}
+
+func (x Generated_Ending) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Generated_Ending.Descriptor instead.
+func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50, 0}
+}
+
 type SendRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -544,6 +630,7 @@ type ForwardedMessage struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Forwarded      *Forwarded             `protobuf:"bytes,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
+	Generated      *Generated             `protobuf:"bytes,5,opt,name=generated,proto3" json:"generated,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -602,6 +689,13 @@ func (x *ForwardedMessage) GetContent() *Content {
 func (x *ForwardedMessage) GetForwarded() *Forwarded {
 	if x != nil {
 		return x.Forwarded
+	}
+	return nil
+}
+
+func (x *ForwardedMessage) GetGenerated() *Generated {
+	if x != nil {
+		return x.Generated
 	}
 	return nil
 }
@@ -3151,7 +3245,8 @@ type MessageSent struct {
 	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // The app itself has sent it, with a server key. It has no author.
 	// The message deletes itself so long after it was sent; 0: it does not. A device that is offline
 	// then gets no MessagesExpired, and should delete it by its own clock.
-	AutoDeleteSeconds uint32 `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	AutoDeleteSeconds uint32     `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	Generated         *Generated `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"` // Set if a model has written it. Forwarded copies keep it.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -3270,6 +3365,98 @@ func (x *MessageSent) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
+func (x *MessageSent) GetGenerated() *Generated {
+	if x != nil {
+		return x.Generated
+	}
+	return nil
+}
+
+// Generated labels a message that a model has written. Clients must show that.
+type Generated struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Provider      string                 `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
+	Model         string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"` // Names this content. A forwarded copy has the same one.
+	Ending        Generated_Ending       `protobuf:"varint,4,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
+	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // The text is the server's own sentence about the ending, in English.
+	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // The message has only the beginning: Assistants.Text returns all of it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Generated) Reset() {
+	*x = Generated{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Generated) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Generated) ProtoMessage() {}
+
+func (x *Generated) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Generated.ProtoReflect.Descriptor instead.
+func (*Generated) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *Generated) GetProvider() string {
+	if x != nil {
+		return x.Provider
+	}
+	return ""
+}
+
+func (x *Generated) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
+}
+
+func (x *Generated) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Generated) GetEnding() Generated_Ending {
+	if x != nil {
+		return x.Ending
+	}
+	return Generated_ENDING_UNSPECIFIED
+}
+
+func (x *Generated) GetNotice() bool {
+	if x != nil {
+		return x.Notice
+	}
+	return false
+}
+
+func (x *Generated) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
 // ForwardedCopies lists the copies that one user has made by forwarding a message, or a copy
 // of it. They are deleted together with the message.
 type ForwardedCopies struct {
@@ -3281,7 +3468,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3480,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3493,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -3326,7 +3513,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3525,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3538,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -3379,7 +3566,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3578,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3591,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -3434,7 +3621,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +3633,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3646,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3486,7 +3673,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3685,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3698,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3533,7 +3720,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3545,7 +3732,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3558,7 +3745,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3588,7 +3775,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3787,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,12 +3888,13 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"E\n" +
 	"\fLendResponse\x125\n" +
-	"\bmessages\x18\x01 \x03(\v2\x19.kith.v1.ForwardedMessageR\bmessages\"\xab\x01\n" +
+	"\bmessages\x18\x01 \x03(\v2\x19.kith.v1.ForwardedMessageR\bmessages\"\xdd\x01\n" +
 	"\x10ForwardedMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x120\n" +
-	"\tforwarded\x18\x04 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\"I\n" +
+	"\tforwarded\x18\x04 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
+	"\tgenerated\x18\x05 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"I\n" +
 	"\fBoundRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"!\n" +
@@ -3875,7 +4063,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\tR\x04data\"+\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xf4\x03\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\xa6\x04\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -3890,8 +4078,37 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"replied_by\x18\n" +
 	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy\x12\x16\n" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
-	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds:\n" +
-	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\x8f\x01\n" +
+	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
+	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\n" +
+	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\x90\x03\n" +
+	"\tGenerated\x12\x1a\n" +
+	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
+	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x121\n" +
+	"\x06ending\x18\x04 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x16\n" +
+	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
+	"\x04more\x18\x06 \x01(\bR\x04more\"\xe1\x01\n" +
+	"\x06Ending\x12\x16\n" +
+	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
+	"\bCOMPLETE\x10\x01\x12\v\n" +
+	"\aSTOPPED\x10\x02\x12\n" +
+	"\n" +
+	"\x06SILENT\x10\x03\x12\f\n" +
+	"\bTOO_LONG\x10\x04\x12\r\n" +
+	"\tTOO_LARGE\x10\x05\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x06\x12\v\n" +
+	"\aBLOCKED\x10\a\x12\r\n" +
+	"\tSELF_HARM\x10\b\x12\x0e\n" +
+	"\n" +
+	"UNREVIEWED\x10\t\x12\r\n" +
+	"\tWITHDRAWN\x10\n" +
+	"\x12\x0e\n" +
+	"\n" +
+	"NOT_AGREED\x10\v\x12\r\n" +
+	"\tNONE_LEFT\x10\f\x12\b\n" +
+	"\x04BUSY\x10\r\x12\v\n" +
+	"\aREFUSED\x10\x0e\"\x8f\x01\n" +
 	"\x0fForwardedCopies\x12.\n" +
 	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:L\x9a\xb5\x18H\b\x1d\x1a:to take copies back when the message is revoked or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +
 	"\rForwardedCopy\x12'\n" +
@@ -3940,146 +4157,151 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),             // 0: kith.v1.Readers.Kind
-	(*SendRequest)(nil),           // 1: kith.v1.SendRequest
-	(*Readers)(nil),               // 2: kith.v1.Readers
-	(*SendResponse)(nil),          // 3: kith.v1.SendResponse
-	(*Reply)(nil),                 // 4: kith.v1.Reply
-	(*ForwardRequest)(nil),        // 5: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),       // 6: kith.v1.ForwardResponse
-	(*LendRequest)(nil),           // 7: kith.v1.LendRequest
-	(*LendResponse)(nil),          // 8: kith.v1.LendResponse
-	(*ForwardedMessage)(nil),      // 9: kith.v1.ForwardedMessage
-	(*BoundRequest)(nil),          // 10: kith.v1.BoundRequest
-	(*BoundResponse)(nil),         // 11: kith.v1.BoundResponse
-	(*MayNameRequest)(nil),        // 12: kith.v1.MayNameRequest
-	(*MayNameResponse)(nil),       // 13: kith.v1.MayNameResponse
-	(*ForwardTakenRequest)(nil),   // 14: kith.v1.ForwardTakenRequest
-	(*ForwardTakenResponse)(nil),  // 15: kith.v1.ForwardTakenResponse
-	(*TakeBackRequest)(nil),       // 16: kith.v1.TakeBackRequest
-	(*TakeBackResponse)(nil),      // 17: kith.v1.TakeBackResponse
-	(*TakeBackPageRequest)(nil),   // 18: kith.v1.TakeBackPageRequest
-	(*TakeBackPageResponse)(nil),  // 19: kith.v1.TakeBackPageResponse
-	(*DisownPageRequest)(nil),     // 20: kith.v1.DisownPageRequest
-	(*DisownPageResponse)(nil),    // 21: kith.v1.DisownPageResponse
-	(*EditRequest)(nil),           // 22: kith.v1.EditRequest
-	(*EditResponse)(nil),          // 23: kith.v1.EditResponse
-	(*RevokeRequest)(nil),         // 24: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),        // 25: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),  // 26: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil), // 27: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),         // 28: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),        // 29: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),        // 30: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 31: kith.v1.HistoryResponse
-	(*Content)(nil),               // 32: kith.v1.Content
-	(*Text)(nil),                  // 33: kith.v1.Text
-	(*TextEntity)(nil),            // 34: kith.v1.TextEntity
-	(*Media)(nil),                 // 35: kith.v1.Media
-	(*Image)(nil),                 // 36: kith.v1.Image
-	(*Voice)(nil),                 // 37: kith.v1.Voice
-	(*Video)(nil),                 // 38: kith.v1.Video
-	(*Album)(nil),                 // 39: kith.v1.Album
-	(*Post)(nil),                  // 40: kith.v1.Post
-	(*SharedPost)(nil),            // 41: kith.v1.SharedPost
-	(*File)(nil),                  // 42: kith.v1.File
-	(*Sticker)(nil),               // 43: kith.v1.Sticker
-	(*Link)(nil),                  // 44: kith.v1.Link
-	(*Location)(nil),              // 45: kith.v1.Location
-	(*LiveLocation)(nil),          // 46: kith.v1.LiveLocation
-	(*Contact)(nil),               // 47: kith.v1.Contact
-	(*Custom)(nil),                // 48: kith.v1.Custom
-	(*Forwarded)(nil),             // 49: kith.v1.Forwarded
-	(*MessageSent)(nil),           // 50: kith.v1.MessageSent
-	(*ForwardedCopies)(nil),       // 51: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),         // 52: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),         // 53: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),         // 54: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 55: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 56: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 57: kith.v1.Album.Item
-	(*Event)(nil),                 // 58: kith.v1.Event
+	(Generated_Ending)(0),         // 1: kith.v1.Generated.Ending
+	(*SendRequest)(nil),           // 2: kith.v1.SendRequest
+	(*Readers)(nil),               // 3: kith.v1.Readers
+	(*SendResponse)(nil),          // 4: kith.v1.SendResponse
+	(*Reply)(nil),                 // 5: kith.v1.Reply
+	(*ForwardRequest)(nil),        // 6: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),       // 7: kith.v1.ForwardResponse
+	(*LendRequest)(nil),           // 8: kith.v1.LendRequest
+	(*LendResponse)(nil),          // 9: kith.v1.LendResponse
+	(*ForwardedMessage)(nil),      // 10: kith.v1.ForwardedMessage
+	(*BoundRequest)(nil),          // 11: kith.v1.BoundRequest
+	(*BoundResponse)(nil),         // 12: kith.v1.BoundResponse
+	(*MayNameRequest)(nil),        // 13: kith.v1.MayNameRequest
+	(*MayNameResponse)(nil),       // 14: kith.v1.MayNameResponse
+	(*ForwardTakenRequest)(nil),   // 15: kith.v1.ForwardTakenRequest
+	(*ForwardTakenResponse)(nil),  // 16: kith.v1.ForwardTakenResponse
+	(*TakeBackRequest)(nil),       // 17: kith.v1.TakeBackRequest
+	(*TakeBackResponse)(nil),      // 18: kith.v1.TakeBackResponse
+	(*TakeBackPageRequest)(nil),   // 19: kith.v1.TakeBackPageRequest
+	(*TakeBackPageResponse)(nil),  // 20: kith.v1.TakeBackPageResponse
+	(*DisownPageRequest)(nil),     // 21: kith.v1.DisownPageRequest
+	(*DisownPageResponse)(nil),    // 22: kith.v1.DisownPageResponse
+	(*EditRequest)(nil),           // 23: kith.v1.EditRequest
+	(*EditResponse)(nil),          // 24: kith.v1.EditResponse
+	(*RevokeRequest)(nil),         // 25: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),        // 26: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),  // 27: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil), // 28: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),         // 29: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),        // 30: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),        // 31: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 32: kith.v1.HistoryResponse
+	(*Content)(nil),               // 33: kith.v1.Content
+	(*Text)(nil),                  // 34: kith.v1.Text
+	(*TextEntity)(nil),            // 35: kith.v1.TextEntity
+	(*Media)(nil),                 // 36: kith.v1.Media
+	(*Image)(nil),                 // 37: kith.v1.Image
+	(*Voice)(nil),                 // 38: kith.v1.Voice
+	(*Video)(nil),                 // 39: kith.v1.Video
+	(*Album)(nil),                 // 40: kith.v1.Album
+	(*Post)(nil),                  // 41: kith.v1.Post
+	(*SharedPost)(nil),            // 42: kith.v1.SharedPost
+	(*File)(nil),                  // 43: kith.v1.File
+	(*Sticker)(nil),               // 44: kith.v1.Sticker
+	(*Link)(nil),                  // 45: kith.v1.Link
+	(*Location)(nil),              // 46: kith.v1.Location
+	(*LiveLocation)(nil),          // 47: kith.v1.LiveLocation
+	(*Contact)(nil),               // 48: kith.v1.Contact
+	(*Custom)(nil),                // 49: kith.v1.Custom
+	(*Forwarded)(nil),             // 50: kith.v1.Forwarded
+	(*MessageSent)(nil),           // 51: kith.v1.MessageSent
+	(*Generated)(nil),             // 52: kith.v1.Generated
+	(*ForwardedCopies)(nil),       // 53: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),         // 54: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),         // 55: kith.v1.ForwardedFrom
+	(*MessageEdited)(nil),         // 56: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 57: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 58: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 59: kith.v1.Album.Item
+	(*Event)(nil),                 // 60: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	32, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	4,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
-	2,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
+	33, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	5,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	9,  // 4: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
-	32, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	49, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	52, // 7: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
-	32, // 8: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	58, // 9: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	33, // 10: kith.v1.Content.text:type_name -> kith.v1.Text
-	36, // 11: kith.v1.Content.image:type_name -> kith.v1.Image
-	37, // 12: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	38, // 13: kith.v1.Content.video:type_name -> kith.v1.Video
-	42, // 14: kith.v1.Content.file:type_name -> kith.v1.File
-	43, // 15: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	44, // 16: kith.v1.Content.link:type_name -> kith.v1.Link
-	45, // 17: kith.v1.Content.location:type_name -> kith.v1.Location
-	47, // 18: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	48, // 19: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	39, // 20: kith.v1.Content.album:type_name -> kith.v1.Album
-	46, // 21: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	40, // 22: kith.v1.Content.post:type_name -> kith.v1.Post
-	41, // 23: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	34, // 24: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	35, // 25: kith.v1.Image.media:type_name -> kith.v1.Media
-	35, // 26: kith.v1.Voice.media:type_name -> kith.v1.Media
-	35, // 27: kith.v1.Video.media:type_name -> kith.v1.Media
-	36, // 28: kith.v1.Video.poster:type_name -> kith.v1.Image
-	57, // 29: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	33, // 30: kith.v1.Post.text:type_name -> kith.v1.Text
-	57, // 31: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	44, // 32: kith.v1.Post.link:type_name -> kith.v1.Link
-	35, // 33: kith.v1.File.media:type_name -> kith.v1.Media
-	35, // 34: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	35, // 35: kith.v1.Link.media:type_name -> kith.v1.Media
-	32, // 36: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	50, // 37: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	49, // 38: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	52, // 39: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	50, // 40: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	36, // 41: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	38, // 42: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	1,  // 43: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	22, // 44: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	24, // 45: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	28, // 46: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	5,  // 47: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	7,  // 48: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	10, // 49: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
-	12, // 50: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	14, // 51: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	16, // 52: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	18, // 53: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	20, // 54: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
-	26, // 55: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	30, // 56: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	3,  // 57: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	23, // 58: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	25, // 59: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	29, // 60: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	6,  // 61: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	8,  // 62: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	11, // 63: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
-	13, // 64: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	15, // 65: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	17, // 66: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	19, // 67: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	21, // 68: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
-	27, // 69: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	31, // 70: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	57, // [57:71] is the sub-list for method output_type
-	43, // [43:57] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	10, // 4: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
+	33, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	50, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	52, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	54, // 8: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	33, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	60, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	34, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
+	37, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
+	38, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	39, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
+	43, // 15: kith.v1.Content.file:type_name -> kith.v1.File
+	44, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	45, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
+	46, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
+	48, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	49, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	40, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
+	47, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	41, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
+	42, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	35, // 25: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	36, // 26: kith.v1.Image.media:type_name -> kith.v1.Media
+	36, // 27: kith.v1.Voice.media:type_name -> kith.v1.Media
+	36, // 28: kith.v1.Video.media:type_name -> kith.v1.Media
+	37, // 29: kith.v1.Video.poster:type_name -> kith.v1.Image
+	59, // 30: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	34, // 31: kith.v1.Post.text:type_name -> kith.v1.Text
+	59, // 32: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	45, // 33: kith.v1.Post.link:type_name -> kith.v1.Link
+	36, // 34: kith.v1.File.media:type_name -> kith.v1.Media
+	36, // 35: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	36, // 36: kith.v1.Link.media:type_name -> kith.v1.Media
+	33, // 37: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	51, // 38: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	50, // 39: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	52, // 40: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	1,  // 41: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	54, // 42: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	51, // 43: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	37, // 44: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	39, // 45: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 46: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	23, // 47: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	25, // 48: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	29, // 49: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	6,  // 50: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	8,  // 51: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
+	11, // 52: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
+	13, // 53: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
+	15, // 54: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
+	17, // 55: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
+	19, // 56: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
+	21, // 57: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	27, // 58: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	31, // 59: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	4,  // 60: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	24, // 61: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	26, // 62: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	30, // 63: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	7,  // 64: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	9,  // 65: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
+	12, // 66: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
+	14, // 67: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
+	16, // 68: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
+	18, // 69: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
+	20, // 70: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
+	22, // 71: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	28, // 72: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	32, // 73: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	60, // [60:74] is the sub-list for method output_type
+	46, // [46:60] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -4111,7 +4333,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Post)(nil),
 		(*Content_SharedPost)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[56].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[57].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -4120,8 +4342,8 @@ func file_actors_feature_messages_messages_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   57,
+			NumEnums:      2,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -197,6 +197,7 @@ type PersonItem struct {
 	Followers     uint32 `protobuf:"varint,18,opt,name=followers,proto3" json:"followers,omitempty"`                       // Number of people who follow them. It may be some seconds old.
 	Followed      uint32 `protobuf:"varint,19,opt,name=followed,proto3" json:"followed,omitempty"`                         // Number of people whom they follow.
 	PhoneNumber   string `protobuf:"bytes,24,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"` // As in ChangeProfileRequest.
+	Assistant     bool   `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`                       // A model answers for them: see Assistants.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -355,6 +356,13 @@ func (x *PersonItem) GetPhoneNumber() string {
 		return x.PhoneNumber
 	}
 	return ""
+}
+
+func (x *PersonItem) GetAssistant() bool {
+	if x != nil {
+		return x.Assistant
+	}
+	return false
 }
 
 // PersonPresence is either exact or, if the caller may not see that, rough. People who do not let
@@ -941,7 +949,7 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"@\n" +
 	"\x11GetPeopleResponse\x12+\n" +
-	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xae\x04\n" +
+	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xcc\x04\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +
@@ -964,7 +972,8 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x04mark\x18\x11 \x01(\x0e2\r.kith.v1.MarkR\x04mark\x12\x1c\n" +
 	"\tfollowers\x18\x12 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\bfollowed\x18\x13 \x01(\rR\bfollowed\x12!\n" +
-	"\fphone_number\x18\x18 \x01(\tR\vphoneNumberJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"\x89\x01\n" +
+	"\fphone_number\x18\x18 \x01(\tR\vphoneNumber\x12\x1c\n" +
+	"\tassistant\x18\x19 \x01(\bR\tassistantJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"\x89\x01\n" +
 	"\x0ePersonPresence\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\x12\x1b\n" +
 	"\tlast_seen\x18\x02 \x01(\x03R\blastSeen\x12\x16\n" +

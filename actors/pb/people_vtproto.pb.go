@@ -87,6 +87,7 @@ func (m *PersonItem) CloneVT() *PersonItem {
 	r.Followers = m.Followers
 	r.Followed = m.Followed
 	r.PhoneNumber = m.PhoneNumber
+	r.Assistant = m.Assistant
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -413,6 +414,18 @@ func (m *PersonItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Assistant {
+		i--
+		if m.Assistant {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
 	}
 	if len(m.PhoneNumber) > 0 {
 		i -= len(m.PhoneNumber)
@@ -1206,6 +1219,9 @@ func (m *PersonItem) SizeVT() (n int) {
 	l = len(m.PhoneNumber)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Assistant {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2106,6 +2122,26 @@ func (m *PersonItem) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PhoneNumber = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 25:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Assistant", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Assistant = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -108,6 +108,7 @@ const (
 	SecurityEntry_TAKE_BACK_STOPPED   SecurityEntry_What = 15
 	SecurityEntry_TAKEN_BACK          SecurityEntry_What = 16
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
+	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key has read the record of their questions to assistants in this hour.
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -130,6 +131,7 @@ var (
 		15: "TAKE_BACK_STOPPED",
 		16: "TAKEN_BACK",
 		20: "AGE_CORRECTED",
+		21: "QUESTIONS_AUDITED",
 	}
 	SecurityEntry_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED":    0,
@@ -149,6 +151,7 @@ var (
 		"TAKE_BACK_STOPPED":   15,
 		"TAKEN_BACK":          16,
 		"AGE_CORRECTED":       20,
+		"QUESTIONS_AUDITED":   21,
 	}
 )
 
@@ -629,7 +632,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x11takeBackStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12(\n" +
-	"\rtaken_back_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vtakenBackBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\x89\a\n" +
+	"\rtaken_back_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vtakenBackBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xa0\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -639,7 +642,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xd1\x02\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xe8\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -661,7 +664,8 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x11TAKE_BACK_STOPPED\x10\x0f\x12\x0e\n" +
 	"\n" +
 	"TAKEN_BACK\x10\x10\x12\x11\n" +
-	"\rAGE_CORRECTED\x10\x14\"\x04\b\r\x10\r\"\xba\x01\n" +
+	"\rAGE_CORRECTED\x10\x14\x12\x15\n" +
+	"\x11QUESTIONS_AUDITED\x10\x15\"\x04\b\r\x10\r\"\xba\x01\n" +
 	"\x05Doubt\x12\x15\n" +
 	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

@@ -55,6 +55,9 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	if other.Ref() == v.Self() {
 		return Decision{true, pb.Reason_SELF, audience, 0}
 	}
+	if v.Self().OfAssistant() {
+		return Decision{act == pb.Act_SEND_MESSAGE || act == pb.Act_INVITE || act == pb.Act_CREDIT, reason, audience, 0}
+	}
 	if b := blocked(v, other.Caller); b != nil {
 		return Decision{false, pb.Reason_BLOCKED, audience, b.At}
 	}
@@ -166,7 +169,7 @@ func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience,
 
 func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
 	switch act {
-	case pb.Act_SEE_PROFILE, pb.Act_CREDIT, pb.Act_SEE_NEARBY:
+	case pb.Act_SEE_PROFILE, pb.Act_CREDIT, pb.Act_SEE_NEARBY, pb.Act_SHOW_TO_ASSISTANT:
 		return pb.Audience_EVERYBODY
 	case pb.Act_SEND_MESSAGE:
 		if !strangersAsk.Of(p) {

@@ -17,6 +17,12 @@ func (r Ration) UsedUp(now time.Time, until int64) bool {
 	return r.Use(now, until) > now.Add(day).UnixMilli()
 }
 
+// Left returns how many more uses there are now.
+func (r Ration) Left(now time.Time, until int64) int {
+	step := day.Milliseconds() / int64(r)
+	return int(min(int64(r), max(0, (now.Add(day).UnixMilli()-r.Use(now, until)+step)/step)))
+}
+
 // Use returns the time for the row after one more use.
 func (r Ration) Use(now time.Time, until int64) int64 {
 	latest := now.Add(mostOwed).UnixMilli()

@@ -24,7 +24,7 @@ func Claim(tx *entity.Tx, subject string) error {
 	switch {
 	case ok && account.UserId == subject:
 		return nil
-	case ok, subject == Erased:
+	case ok, subject == Erased, entity.IsAssistant(subject):
 		return taken(subject)
 	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
 		return entity.Errorf(entity.Denied, "there is no user %s", subject)

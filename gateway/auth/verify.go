@@ -395,6 +395,9 @@ func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 	if !entity.ValidUserID(user) {
 		return none, unauthorized("the token's claim sub is missing or not a user id: %s", entity.UserIDRule)
 	}
+	if entity.IsAssistant(user) {
+		return none, unauthorized("the token's claim sub begins with %q, which is reserved for assistants", entity.AssistantPrefix)
+	}
 	device, _, err := text(claims, "device")
 	if err != nil {
 		return none, err

@@ -23,7 +23,7 @@ func (d *Door) keyed(x *exchange, tenant string, hash []byte, next step) *proble
 	m, named := x.route.method, x.ctx.Request.Header.PeekAll(userField)
 	user, scope := "", m.AsTenant
 	if len(named) > 0 { // An empty name must not make a mistake speak as the tenant.
-		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) {
+		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
 			return refuse(entity.Invalid, "%s must name one user: %s", userField, entity.UserIDRule)
 		}
 	}

@@ -94,7 +94,11 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	case exists:
 		return resp, meetAnew(tx, mine, theirs, side, said.Asks)
 	}
-	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()})
+	info := &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()}
+	if entity.IsAssistant(other) {
+		info.Assistant = other
+	}
+	conversation.Info.Put(tx, info)
 	return resp, conversation.Meet(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
 }
 
@@ -166,7 +170,10 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 	if user.IsErased(v) || req.UserId == user.Erased {
 		return nil, deleted()
 	}
-	if !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
+	if v.Policy().Assistant(req.UserId) != nil {
+		return &pb.ApproachDirectResponse{}, nil
+	}
+	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
 	}
 	who := user.Other{Caller: v.Caller()}

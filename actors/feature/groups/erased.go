@@ -66,7 +66,7 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	var active, silent []string
 	for user := range heirs(tx) {
 		switch {
-		case user == owner.UserId || slices.Contains(active, user):
+		case user == owner.UserId || entity.IsAssistant(user) || slices.Contains(active, user):
 		case conversation.TakesPart(tx, user):
 			active = append(active, user)
 		case !showsRoles(tx) && len(silent) < heirsAsked && !slices.Contains(silent, user):

@@ -186,6 +186,9 @@ func invitationEnds(tx *entity.Tx, req *pb.InvitationEndsRequest) (*pb.Invitatio
 
 // mayAdd runs on the user whom the caller wants to add.
 func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
+	if v.Policy().Assistant(req.UserId) != nil {
+		return &pb.MayAddResponse{Yes: true}, nil
+	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a closed door.
 	}

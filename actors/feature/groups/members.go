@@ -84,7 +84,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
-	case req.Role > them.Role && !mayRaise(tx, them):
+	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayRaise(tx, them)):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	mine := pb.Role_ADMIN

@@ -62,7 +62,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		if !slices.Contains(named, whose.By) {
 			whose = &pb.Forwarded{At: whose.At}
 		}
-		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose})
+		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		pass(tx, m.ConversationId, &pb.ForwardTakenRequest{Seq: m.Seq, Copy: &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq}})
 		resp.Seqs = append(resp.Seqs, seq)
@@ -159,11 +159,17 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	if _, err := conversation.RequireFetcher(v); err != nil && len(conversation.Files(sent.Content)) > 0 {
 		return nil, err // They could fetch them from the copy.
 	}
-	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
-		return &pb.ForwardedMessage{ConversationId: from.ConversationId, Seq: from.Seq, Content: sent.Content, Forwarded: sent.Forwarded}, nil
+	lent := &pb.ForwardedMessage{
+		ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Forwarded: &pb.Forwarded{By: message.By, At: message.At},
+		Generated: sent.Generated.CloneVT(),
 	}
-	whose := &pb.Forwarded{By: message.By, At: message.At}
-	return &pb.ForwardedMessage{ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Forwarded: whose}, nil
+	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
+		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded
+	}
+	if lent.Generated != nil {
+		lent.Generated.More = false // The rest stays with the original.
+	}
+	return lent, nil
 }
 
 func copiesKey(v entity.Viewer, seq uint64) pb.ForwardedCopiesKey {

@@ -50,6 +50,9 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 
 // card runs on the person whom the caller wants to see.
 func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
+	if a := v.Policy().Assistant(req.UserId); a != nil {
+		return &pb.CardResponse{Person: &pb.PersonItem{UserId: a.UserId, FirstName: a.Name, Bio: a.About, MayWrite: true, MayInvite: true, Assistant: true}}, nil
+	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
 	}

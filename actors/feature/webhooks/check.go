@@ -18,9 +18,9 @@ var (
 )
 
 // checkSent checks a new message. A forwarded message was already checked in its original
-// conversation.
+// conversation, and a generated one by the reviewer, before its pieces were shown.
 func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
-	if !Checked.Of(tx) || sent.Forwarded != nil {
+	if !Checked.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
 		return nil
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content})

@@ -115,6 +115,32 @@ export interface Methods {
   'Albums.Plead': [PleadRequest, PleadResponse];
   /** Keep declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
   'Albums.Keep': [KeepAlbumItemRequest, KeepAlbumItemResponse];
+  /** List returns the assistants, and how many questions the caller has left. */
+  'Assistants.List': [ListAssistantsRequest, ListAssistantsResponse];
+  /** Answering returns the answers of a conversation that have not ended. */
+  'Assistants.Answering': [AnsweringRequest, AnsweringResponse];
+  /** Text returns the text so far of an answer that has not ended, or the whole text of one that is longer than its message. */
+  'Assistants.Text': [AnswerTextRequest, AnswerTextResponse];
+  /** Receipt says what was read for an answer, and what has left the server. */
+  'Assistants.Receipt': [AnswerReceiptRequest, AnswerReceipt];
+  /** Stop ends an answer with the text so far. The caller must have asked, or have the right DELETE_MESSAGES. */
+  'Assistants.Stop': [StopAnswerRequest, StopAnswerResponse];
+  /**
+   * Grant lets an assistant read something when the caller asks it. It replaces a grant of the same scope and conversation.
+   * In a group an assistant only uses a grant for that group, because all members see the answer.
+   */
+  'Assistants.Grant': [GrantRequest, GrantResponse];
+  /**
+   * Revoke takes a grant back. Answers that use it end without their text, and earlier ones that have used it are no longer
+   * shown to the model.
+   */
+  'Assistants.Revoke': [RevokeGrantRequest, RevokeGrantResponse];
+  /** Grants returns the caller's grants, the latest first. */
+  'Assistants.Grants': [ListGrantsRequest, ListGrantsResponse];
+  /** Uses returns the record of the caller's questions, the latest first. */
+  'Assistants.Uses': [ListUsesRequest, ListUsesResponse];
+  /** Audit returns the same record to a server key. The person's security log says that it was read. */
+  'Assistants.Audit': [AuditUsesRequest, ListUsesResponse];
   /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
   /** Get returns the state of a user's account. */
@@ -1020,6 +1046,12 @@ export type Query =
   | 'Albums.List'
   | 'Albums.Get'
   | 'Albums.Items'
+  | 'Assistants.List'
+  | 'Assistants.Answering'
+  | 'Assistants.Text'
+  | 'Assistants.Receipt'
+  | 'Assistants.Grants'
+  | 'Assistants.Uses'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -1138,6 +1170,10 @@ export interface Events {
   AccountIdle: AccountIdle;
   AgeChanged: AgeChanged;
   AlbumChanged: AlbumChanged;
+  AnswerAwaited: AnswerAwaited;
+  AnswerPiece: AnswerPiece;
+  AnswerEnded: AnswerEnded;
+  GrantsChanged: GrantsChanged;
   FavouritesChanged: FavouritesChanged;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
@@ -1240,6 +1276,7 @@ export interface Events {
 /** Signals are pushed and never stored. They may be lost. */
 export type Signal =
   | 'AccessChanged'
+  | 'AnswerPiece'
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
@@ -1836,6 +1873,51 @@ export interface MessageSent {
    * then gets no MessagesExpired, and should delete it by its own clock.
    */
   auto_delete_seconds?: number;
+  /** Set if a model has written it. Forwarded copies keep it. */
+  generated?: Generated;
+}
+
+/** An Ending says why an answer has ended. Up to FAILED, the message has the text that had come until then. */
+export type GeneratedEnding =
+  | 'ENDING_UNSPECIFIED'
+  | 'COMPLETE'
+  | 'STOPPED'
+  /** No piece came for 30 seconds. */
+  | 'SILENT'
+  /** It took 30 minutes. */
+  | 'TOO_LONG'
+  /** It had 128 KB, or as much as the model may write. */
+  | 'TOO_LARGE'
+  /** The model did not answer, or broke off. */
+  | 'FAILED'
+  /** The reviewer has refused the question or the answer. */
+  | 'BLOCKED'
+  /** The person may be in danger. Show where they find help. */
+  | 'SELF_HARM'
+  /** The reviewer could not be reached. */
+  | 'UNREVIEWED'
+  /** A grant or the consent was taken back meanwhile. */
+  | 'WITHDRAWN'
+  /** The person has not agreed to the purpose "assistants". */
+  | 'NOT_AGREED'
+  /** They have used up their questions for now. */
+  | 'NONE_LEFT'
+  /** Too many of their questions are open. */
+  | 'BUSY'
+  /** They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know. */
+  | 'REFUSED';
+
+/** Generated labels a message that a model has written. Clients must show that. */
+export interface Generated {
+  provider?: string;
+  model?: string;
+  /** Names this content. A forwarded copy has the same one. */
+  id?: string;
+  ending?: GeneratedEnding;
+  /** The text is the server's own sentence about the ending, in English. */
+  notice?: boolean;
+  /** The message has only the beginning: Assistants.Text returns all of it. */
+  more?: boolean;
 }
 
 /** MessageEdited is sent when the content of a message was replaced. */
@@ -2457,6 +2539,276 @@ export type RemovalPleaState =
   /** Nobody has answered, and the item stays, because it was not hidden. */
   | 'UNANSWERED';
 
+export type ListAssistantsRequest = Record<string, never>;
+
+export interface ListAssistantsResponse {
+  assistants?: AssistantItem[];
+  /** The caller has agreed to the purpose "assistants". */
+  agreed?: boolean;
+  /** For all assistants together. They come back one by one. */
+  questions_per_day?: number;
+  questions_left?: number;
+  /** How long Uses has a question. */
+  record_days?: number;
+}
+
+export interface AssistantItem {
+  user_id?: string;
+  name?: string;
+  about?: string;
+  model?: string;
+  /** Who runs the model. */
+  provider?: string;
+  /** Link to the provider's privacy policy; may be empty. */
+  privacy?: string;
+  /** The model runs on the server's own machine. */
+  local?: boolean;
+  /** What it can be granted. */
+  scopes?: GrantScope[];
+}
+
+export interface AnsweringRequest {
+  conversation_id: number;
+}
+
+export interface AnsweringResponse {
+  answers?: AnsweringItem[];
+}
+
+export interface AnsweringItem {
+  /** Its seq. */
+  question?: number;
+  /** User id, like `asker`. */
+  assistant?: string;
+  asker?: string;
+  attempt?: number;
+  /** Of the text so far, in UTF-16 units. */
+  length?: number;
+}
+
+export interface AnswerTextRequest {
+  conversation_id: number;
+  /** Of the question while the answer grows, and then of the answer. */
+  seq?: number;
+  /** From where, in UTF-16 units. */
+  offset?: number;
+}
+
+export interface AnswerTextResponse {
+  /** 0: the answer has ended. */
+  attempt?: number;
+  /** Where the text begins. That may be before the offset of the request. */
+  offset?: number;
+  text?: string;
+  /** Ask again from the end of this text. */
+  more?: boolean;
+}
+
+export interface AnswerReceiptRequest {
+  conversation_id: number;
+  /** As in AnswerTextRequest. */
+  seq?: number;
+}
+
+export interface StopAnswerRequest {
+  conversation_id: number;
+  question?: number;
+}
+
+export interface StopAnswerResponse {
+  seq?: number;
+}
+
+/** AnswerAwaited says that an assistant will answer a question. It comes again while the answer does not grow. */
+export interface AnswerAwaited {
+  /** Its seq. */
+  question?: number;
+  /** User id. */
+  assistant?: string;
+}
+
+/**
+ * AnswerPiece adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
+ * model has failed. If the offset is beyond the text that you have, a piece was lost: call Assistants.Text.
+ */
+export interface AnswerPiece {
+  question?: number;
+  attempt?: number;
+  /** In UTF-16 units. */
+  offset?: number;
+  text?: string;
+}
+
+/** AnswerEnded says that no more pieces come. Drop the text so far: the message has what stays of it. */
+export interface AnswerEnded {
+  question?: number;
+  /** Its seq; 0: there is none, because the question, the asker or the assistant has gone. */
+  answer?: number;
+}
+
+/** GrantsChanged says that the user has made a grant or has taken one back, or that a question has used one up. */
+export type GrantsChanged = Record<string, never>;
+
+export type GrantScope =
+  | 'SCOPE_UNSPECIFIED'
+  /** The latest messages of a conversation, or posts of a tribe, in a range of time. */
+  | 'CONVERSATION'
+  /** Chosen messages. */
+  | 'MESSAGES'
+  /** Their interests. */
+  | 'TAGS'
+  /** Where they are, to a tenth of a degree. */
+  | 'AREA'
+  /** The tribes and gatherings that are recommended to them. */
+  | 'RECOMMENDATIONS';
+
+/** A Grant is something that an assistant may read when the user asks it. */
+export interface Grant {
+  id?: number;
+  /** User id. */
+  assistant?: string;
+  scope?: GrantScope;
+  conversation_id?: number;
+  /** Unix milliseconds: messages from this time on. */
+  since?: number;
+  /** Unix milliseconds: messages before this time; 0: also new ones. */
+  before?: number;
+  messages?: AnswerSource[];
+  latitude?: number;
+  longitude?: number;
+  /** When the grant ends, in Unix milliseconds. */
+  until?: number;
+  /** The next question uses it up. */
+  once?: boolean;
+}
+
+/** An AnswerSource says where a message is. */
+export interface AnswerSource {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface GrantRequest {
+  /** User id. */
+  assistant?: string;
+  scope?: GrantScope;
+  /** With CONVERSATION, like the next two. */
+  conversation_id?: number;
+  since?: number;
+  before?: number;
+  /** With MESSAGES: up to 50. */
+  messages?: AnswerSource[];
+  /** With AREA. Both are rounded to a tenth of a degree. */
+  latitude?: number;
+  longitude?: number;
+  /** For how long, up to 30 days; 0: for the next question within ten minutes. */
+  seconds?: number;
+}
+
+export interface GrantResponse {
+  grant?: Grant;
+}
+
+export interface RevokeGrantRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type RevokeGrantResponse = Record<string, never>;
+
+export type ListGrantsRequest = Record<string, never>;
+
+export interface ListGrantsResponse {
+  grants?: Grant[];
+}
+
+/** A Field is a kind of data that has left the server. */
+export type AnswerReceiptField =
+  | 'FIELD_UNSPECIFIED'
+  | 'QUESTION'
+  /** Earlier questions and answers, and texts that were forwarded to the assistant. */
+  | 'TALK'
+  /** The texts and times of the sources, and the names of their conversations. */
+  | 'MESSAGES'
+  /** First names of those who wrote the sources or are mentioned in them. */
+  | 'NAMES'
+  | 'TAGS'
+  | 'AREA'
+  | 'RECOMMENDATIONS';
+
+/** An AnswerReceipt says what a model was shown for an answer. */
+export interface AnswerReceipt {
+  /** Their member number. */
+  asker?: number;
+  /** Read them with Messages.History. They may have gone since. */
+  sources?: AnswerSource[];
+  /** Empty: nothing has left. */
+  fields?: AnswerReceiptField[];
+  provider?: string;
+  model?: string;
+  /** The model has run on the server's own machine. */
+  local?: boolean;
+  /** Number of messages of the talk. */
+  earlier?: number;
+  /** Number of messages that are protected, delete themselves, or whose authors do not allow it. */
+  left_out?: number;
+  /** The grants had more than a model is shown at once, so only the latest messages were read. */
+  partial?: boolean;
+  /** Ids of those that it rests on, also through earlier answers. */
+  grants?: number[];
+}
+
+/** An AssistantUse is the record of one question. */
+export interface AssistantUse {
+  /** Unix milliseconds. */
+  at?: number;
+  assistant?: string;
+  model?: string;
+  by_api?: boolean;
+  scopes?: GrantScope[];
+  fields?: AnswerReceiptField[];
+  sources?: number;
+  /** A keyed hash of all that the model was shown. */
+  digest?: string;
+  /** Unspecified: it has not ended, or the server has failed meanwhile. */
+  ending?: GeneratedEnding;
+  /** The category for which the reviewer has blocked it. */
+  verdict?: string;
+  prompt_tokens?: number;
+  answer_tokens?: number;
+}
+
+/** UseTexts has the texts of a question, with the key of its record. It needs the consent "improve_assistants". */
+export interface UseTexts {
+  /** Up to 4 KiB of it, like the answer. */
+  question?: string;
+  /** Empty if it rests on messages of other people. */
+  answer?: string;
+}
+
+export interface ListUsesRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  limit?: number;
+}
+
+export interface AuditUsesRequest {
+  user_id: string;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface ListUsesResponse {
+  uses?: UseItem[];
+  /** Empty: there is no more. */
+  cursor?: string;
+}
+
+export interface UseItem {
+  use?: AssistantUse;
+  texts?: UseTexts;
+}
+
 export interface CreateUserRequest {
   user_id: string;
 }
@@ -2982,7 +3334,9 @@ export type Act =
    */
   | 'SEE_NEARBY'
   /** Where they are, while they share a live location in a conversation. All of its members count as acquainted. */
-  | 'SEE_LIVE';
+  | 'SEE_LIVE'
+  /** Show their messages, and their first name, to an assistant. People who may not get answers without them. */
+  | 'SHOW_TO_ASSISTANT';
 
 /** An Audience is a set of people. Each one contains those with larger numbers. */
 export type Audience =
@@ -3303,6 +3657,8 @@ export interface PersonItem {
   followed?: number;
   /** As in ChangeProfileRequest. */
   phone_number?: string;
+  /** A model answers for them: see Assistants. */
+  assistant?: boolean;
 }
 
 /**
@@ -6216,7 +6572,9 @@ export type SecurityEntryWhat =
   | 'TAKE_BACK_BEGUN'
   | 'TAKE_BACK_STOPPED'
   | 'TAKEN_BACK'
-  | 'AGE_CORRECTED';
+  | 'AGE_CORRECTED'
+  /** A server key has read the record of their questions to assistants in this hour. */
+  | 'QUESTIONS_AUDITED';
 
 /** A Doubt is a reason why a sign-in is unusual. */
 export type SecurityEntryDoubt =

@@ -1,0 +1,234 @@
+package assistants
+
+import (
+	"encoding/hex"
+	"strconv"
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxAnswerBytes bounds an answer, and maxAnswerTime the time from its question on. Both are those of Easemob.
+	maxAnswerBytes, maxAnswerTime = 128 << 10, 30 * time.Minute
+	// maxAttempts is how often a model is asked for one answer, after failures of its own or of the server.
+	maxAttempts = 3
+	// partBytes is the size of a row with text. Each piece writes the last one again, and the longest answer has 256.
+	partBytes = 512
+)
+
+func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, error) {
+	key := pb.OpenAnswerKey{Seq: req.Question}
+	if !wanted(tx, req.Question) {
+		return &pb.BeginAnswerResponse{}, nil
+	}
+	a := open.Edit(tx, key)
+	if a.Attempt == maxAttempts {
+		end(tx, req.Question, pb.Generated_FAILED)
+		return &pb.BeginAnswerResponse{}, nil
+	}
+	if a.Length > 0 {
+		parts.DeleteAll(tx, pb.AnswerPartBySeq(req.Question))
+		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt + 1}) })
+	}
+	a.Attempt, a.Length, a.Bytes, a.LastPart, a.GrownAt = a.Attempt+1, 0, 0, 0, tx.Now().UnixMilli()
+	open.Put(tx, key, a)
+	return &pb.BeginAnswerResponse{
+		Attempt: a.Attempt, Last: a.Attempt == maxAttempts, Assistant: a.Assistant, Asker: conversation.Name(tx, a.Asker),
+		InGroup: conversation.Of(tx).Type == pb.Conversation_GROUP,
+	}, nil
+}
+
+// wanted reports whether an answer is open. It closes one whose asker has gone, or whose assistant may not write any more.
+func wanted(tx *entity.Tx, question uint64) bool {
+	a, ok := open.Get(tx, pb.OpenAnswerKey{Seq: question})
+	if !ok {
+		return false
+	}
+	assistant, here := conversation.Member(tx, a.Assistant)
+	if asker, stays := conversation.Member(tx, conversation.Name(tx, a.Asker)); stays && asker.Number == a.Asker &&
+		here && conversation.Can(tx, assistant, pb.Right_SEND) {
+		return true
+	}
+	closeAnswer(tx, question, 0)
+	return false
+}
+
+func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, error) {
+	if !wanted(tx, req.Question) {
+		return &pb.WriteAnswerResponse{Over: true}, nil
+	}
+	a, ending := open.Edit(tx, pb.OpenAnswerKey{Seq: req.Question}), req.Ending
+	if a.Attempt != req.Attempt || a.Attempt == 0 {
+		return &pb.WriteAnswerResponse{Over: true}, nil
+	}
+	if r := req.Receipt.CloneVT(); r != nil {
+		r.Asker = a.Asker
+		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
+	}
+	if req.Text != "" && req.Offset == a.Length {
+		piece := conversation.Clip(req.Text, maxAnswerBytes-int(a.Bytes))
+		if len(piece) < len(req.Text) && keepsText(ending) {
+			ending = pb.Generated_TOO_LARGE
+		}
+		if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
+			tx.AsAssistant(a.Assistant, func() {
+				tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
+			})
+		}
+		grow(tx, req.Question, a, piece)
+	}
+	if ending != pb.Generated_ENDING_UNSPECIFIED {
+		end(tx, req.Question, ending)
+	}
+	return &pb.WriteAnswerResponse{Over: ending != req.Ending}, nil
+}
+
+// grow stores a piece. It changes the row of the answer.
+func grow(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
+	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
+	last, _ := parts.Get(tx, key)
+	a.LastPart = store(tx, key, last.GetText()+piece)
+	a.Length, a.Bytes, a.GrownAt = a.Length+uint32(conversation.UTF16Units(piece)), a.Bytes+uint32(len(piece)), tx.Now().UnixMilli()
+	open.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
+}
+
+// store writes a text as parts from a key on, and returns the offset of the last one.
+func store(tx *entity.Tx, key pb.AnswerPartKey, text string) (last uint32) {
+	for last = key.Offset; text != ""; {
+		part := conversation.Clip(text, partBytes)
+		parts.Put(tx, key, &pb.AnswerPart{Text: part})
+		last, text = key.Offset, text[len(part):]
+		key.Offset += uint32(conversation.UTF16Units(part))
+	}
+	return last
+}
+
+func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, error) {
+	me, err := conversation.RequireMember(tx)
+	if err != nil {
+		return nil, err
+	}
+	if a, ok := open.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok && a.Asker != me.Number && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
+		return nil, entity.Errorf(entity.Denied, "only the person who has asked and admins can stop an answer")
+	}
+	if !wanted(tx, req.Question) {
+		return &pb.StopAnswerResponse{}, nil
+	}
+	return &pb.StopAnswerResponse{Seq: end(tx, req.Question, pb.Generated_STOPPED)}, nil
+}
+
+func cut(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error) {
+	if wanted(tx, req.Question) {
+		end(tx, req.Question, pb.Generated_WITHDRAWN)
+	}
+	return &pb.CutAnswerResponse{}, nil
+}
+
+// nudge makes an answer end whatever happens to the follower: after a crash, it gets the question again.
+func nudge(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
+	if !wanted(tx, req.Question) {
+		return &pb.NudgeAnswerResponse{}, nil
+	}
+	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
+	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been ahead.
+	grows, overdue := since(a.GrownAt) < nudgeEvery/2, since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
+	switch {
+	case overdue && grows:
+		end(tx, req.Question, pb.Generated_TOO_LONG)
+	case overdue || tx.Policy().Assistant(a.Assistant) == nil:
+		end(tx, req.Question, pb.Generated_FAILED)
+	case grows:
+		nudgeLater(tx, req.Question)
+	default:
+		tx.EmitUnsigned(&pb.AnswerAwaited{Question: req.Question, Assistant: a.Assistant})
+		nudgeLater(tx, req.Question)
+	}
+	return &pb.NudgeAnswerResponse{}, nil
+}
+
+func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_FAILED }
+
+// end makes a message of an answer that is wanted, and returns its seq.
+func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
+	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: question})
+	var whole strings.Builder
+	if keepsText(ending) {
+		for _, part := range parts.Scan(tx, pb.AnswerPartBySeq(question)) {
+			whole.WriteString(part.Text)
+		}
+	}
+	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.Fit(tx, whole.String())
+	label.More = len(shown) < whole.Len()
+	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
+		shown, label.More = sentence(label.Ending), false
+	}
+	message := &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: shown}}}, ReplyTo: question, Generated: label}
+	if conversation.AllMayRead(tx, question) {
+		asked := tx.Event(question)
+		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
+	}
+	tx.AsAssistant(a.Assistant, func() {
+		if conversation.RequireContent(tx, message.Content) != nil { // The group allows its members no links.
+			label.Ending, label.Notice, label.More = pb.Generated_BLOCKED, true, false
+			message.Content.GetText().Text = sentence(label.Ending)
+		}
+		seq = conversation.Send(tx, message)
+	})
+	if label.More {
+		store(tx, pb.AnswerPartKey{Seq: seq}, whole.String())
+	}
+	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
+		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
+	}
+	closeAnswer(tx, question, seq)
+	return seq
+}
+
+func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generated_Ending) *pb.Generated {
+	switch ending {
+	case pb.Generated_SELF_HARM, pb.Generated_NOT_AGREED, pb.Generated_NONE_LEFT, pb.Generated_BUSY:
+		if conversation.Of(tx).Type == pb.Conversation_GROUP {
+			ending = pb.Generated_REFUSED
+		}
+	}
+	a, id := tx.Policy().Assistant(assistant), tx.Seal("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
+	return &pb.Generated{Provider: a.GetProvider(), Model: a.GetModel(), Id: hex.EncodeToString(id[:8]), Ending: ending}
+}
+
+func closeAnswer(tx *entity.Tx, question, answer uint64) {
+	key := pb.OpenAnswerKey{Seq: question}
+	open.Delete(tx, key)
+	forget(tx, question)
+	tx.CancelTold(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
+	tx.EmitUnsigned(&pb.AnswerEnded{Question: question, Answer: answer})
+}
+
+// sentence is the text of an answer that has none. Clients that know the ending say it in the person's language.
+func sentence(ending pb.Generated_Ending) string {
+	switch ending {
+	case pb.Generated_STOPPED:
+		return "This answer was stopped."
+	case pb.Generated_BLOCKED:
+		return "The assistant cannot help with this."
+	case pb.Generated_SELF_HARM:
+		return "You do not have to go through this alone. Please talk to somebody you trust, or to a helpline: findahelpline.com. If you are in danger now, call the emergency number."
+	case pb.Generated_UNREVIEWED:
+		return "Answers cannot be checked at the moment. Please ask again later."
+	case pb.Generated_WITHDRAWN:
+		return "This answer was ended, because a permission was taken back."
+	case pb.Generated_NOT_AGREED:
+		return "Your question was not sent to the model, because you have not agreed to that yet."
+	case pb.Generated_NONE_LEFT:
+		return "You have used up your questions for now."
+	case pb.Generated_BUSY:
+		return "Too many of your questions are open. Please ask again when they are answered."
+	case pb.Generated_REFUSED:
+		return "The assistant cannot answer this here. Please ask it directly."
+	default:
+		return "The model has not answered. Please ask again later."
+	}
+}

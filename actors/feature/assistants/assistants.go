@@ -1,0 +1,81 @@
+// Package assistants lets people ask a model, in a direct conversation or in a group. The Steps decide who may ask and what
+// the model is shown, keep the text as it grows, and end each answer once. Only the request to the model is made elsewhere,
+// by the follower in gateway/assist.
+//
+// In the conversation, questions.go finds the questions, answers.go grows and ends their answers, and context.go reads what a
+// model is shown. With the person, grants.go has what they allow, and uses.go admits and records their questions.
+package assistants
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the feature of assistants.
+var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
+	entity.FollowedBy(entity.Follower{
+		Name: "assistants", Events: []proto.Message{&pb.AnswerAwaited{}, &pb.AnswerEnded{}}, Together: true,
+	}),
+	entity.Query(list),
+
+	entity.After(sent),
+	entity.After(revoked),
+	entity.After(expired),
+	entity.Query(answering),
+	entity.Query(text),
+	entity.Query(receipt),
+
+	entity.Command(begin),
+	entity.Command(write),
+	entity.Command(stop),
+	entity.Command(cut),
+	entity.Command(nudge),
+
+	entity.Query(talk),
+	entity.Query(read),
+	entity.Query(allows),
+
+	entity.Command(grant),
+	entity.Command(revoke),
+	entity.Query(listGrants),
+	entity.After(withdrawn),
+
+	entity.Command(admit),
+	entity.Command(settle),
+	entity.Query(stillAsked),
+	entity.Query(listUses),
+	entity.Command(audit),
+}}
+
+var (
+	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model")
+	improving = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved")
+)
+
+var (
+	questionsPerDay = entity.NewCount("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Least: 1, Most: 1_000_000,
+		In:    map[string]int{"dev": 1000},
+		About: "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
+	minorQuestionsPerDay = entity.NewCount("assistant_questions_per_day_of_minors", 20, entity.Setting[int]{Unit: "questions", Least: 0, Most: 1_000_000,
+		About: "is the same for minors, if it is less; 0: they cannot ask."})
+	recordLife = entity.NewSpan("assistant_record_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 1094 * day,
+		In:    map[string]time.Duration{"baba": 89 * day},
+		About: "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
+)
+
+const day = 24 * time.Hour
+
+func list(v *entity.View, _ *pb.ListAssistantsRequest) (*pb.ListAssistantsResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return &pb.ListAssistantsResponse{
+		Assistants: v.Policy().Assistants, Agreed: user.Consented(v, asking),
+		QuestionsPerDay: uint32(rationOf(v)), QuestionsLeft: uint32(questionsLeft(v)), RecordDays: uint32(recordLife.Of(v) / day),
+	}, nil
+}

@@ -1,0 +1,204 @@
+package assistants
+
+import (
+	"strings"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// maxOpenOfOne bounds the answers for which one person waits in a conversation, and maxOpen those of all its members.
+	maxOpenOfOne, maxOpen = 4, 32
+	// maxTextPage bounds a reply of Text, in bytes. As JSON it can be six times as large.
+	maxTextPage = 12 << 10
+)
+
+var (
+	open     = entity.TableBy[pb.OpenAnswerKey]()
+	parts    = entity.TableBy[pb.AnswerPartKey]()
+	receipts = entity.TableBy[pb.AnswerReceiptKey]()
+)
+
+// sent runs for each message of every conversation, so it reads no row unless the tenant has assistants.
+func sent(tx *entity.Tx, message *pb.MessageSent) error {
+	if len(tx.Policy().Assistants) == 0 {
+		return nil
+	}
+	assistant := addressed(tx, message)
+	if assistant == "" {
+		return nil
+	}
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	if err := requireRoom(tx, me); err != nil {
+		return err
+	}
+	question, now := tx.Head().Message, tx.Now().UnixMilli()
+	open.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
+	tx.EmitUnsigned(&pb.AnswerAwaited{Question: question, Assistant: assistant})
+	nudgeLater(tx, question)
+	return nil
+}
+
+// addressed returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A forwarded
+// text asks nothing, because its words are not the sender's.
+func addressed(tx *entity.Tx, message *pb.MessageSent) string {
+	if message.Content.GetText() == nil || message.Forwarded != nil || message.Generated != nil || message.System {
+		return ""
+	}
+	info := conversation.Of(tx)
+	if info.Assistant != "" && answers(tx, info.Assistant) {
+		return info.Assistant
+	}
+	if info.Type != pb.Conversation_GROUP {
+		return ""
+	}
+	for _, id := range conversation.Mentioned(message) {
+		if answers(tx, id) {
+			return id
+		}
+	}
+	return ""
+}
+
+// answers reports whether a user is an assistant that can write here.
+func answers(v entity.Viewer, userID string) bool {
+	if v.Policy().Assistant(userID) == nil {
+		return false
+	}
+	m, here := conversation.Member(v, userID)
+	return here && conversation.Can(v, m, pb.Right_SEND)
+}
+
+func requireRoom(tx *entity.Tx, me *pb.Member) error {
+	all, own := 0, 0
+	for _, answer := range open.Scan(tx, nil) {
+		if all++; answer.Asker == me.Number {
+			own++
+		}
+	}
+	if own >= maxOpenOfOne || all >= maxOpen {
+		return entity.Errorf(entity.TooLarge, "the assistant is still answering earlier questions; wait for them, or stop one")
+	}
+	return nil
+}
+
+func nudgeLater(tx *entity.Tx, question uint64) {
+	tx.TellAtUnsigned(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(nudgeEvery), &pb.NudgeAnswerRequest{Question: question})
+}
+
+// nudgeEvery is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
+const nudgeEvery = 10 * time.Second
+
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	if conversation.ReadOneByOne(tx) { // No assistant is ever there.
+		return nil
+	}
+	if open.Has(tx, pb.OpenAnswerKey{Seq: gone.Seq}) {
+		closeAnswer(tx, gone.Seq, 0)
+	}
+	forget(tx, gone.Seq)
+	return nil
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	var questions []uint64
+	for key := range open.ScanRange(tx, pb.OpenAnswerKey{Seq: gone.From}, pb.OpenAnswerKey{Seq: gone.Through + 1}) {
+		questions = append(questions, key.Seq)
+	}
+	for _, question := range questions {
+		closeAnswer(tx, question, 0)
+	}
+	receipts.DeleteRange(tx, pb.AnswerReceiptKey{Seq: gone.From}, pb.AnswerReceiptKey{Seq: gone.Through + 1})
+	parts.DeleteRange(tx, pb.AnswerPartKey{Seq: gone.From}, pb.AnswerPartKey{Seq: gone.Through + 1})
+	return nil
+}
+
+// forget deletes the text and the receipt that are stored under a seq.
+func forget(tx *entity.Tx, seq uint64) {
+	if key := (pb.AnswerReceiptKey{Seq: seq}); receipts.Has(tx, key) {
+		receipts.Delete(tx, key)
+	}
+	if parts.Has(tx, pb.AnswerPartKey{Seq: seq}) {
+		parts.DeleteAll(tx, pb.AnswerPartBySeq(seq))
+	}
+}
+
+// answering leaves out nothing that a member does not get anyway: pieces go to all of them, like the message in the end.
+func answering(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, error) {
+	if _, err := conversation.RequireMember(v); err != nil {
+		return nil, err
+	}
+	resp, reach := &pb.AnsweringResponse{}, v.Reach(v.Caller())
+	for key, a := range open.Scan(v, nil) {
+		item := &pb.AnsweringItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
+		if reach.Allows(key.Seq) {
+			item.Asker = conversation.Name(v, a.Asker)
+		}
+		resp.Answers = append(resp.Answers, item)
+	}
+	return resp, nil
+}
+
+// readable returns the attempt of an answer that grows, or 0 for one that has ended, if the caller may read it.
+func readable(v *entity.View, seq uint64) (attempt uint32, err error) {
+	if _, err := conversation.RequireReader(v); err != nil {
+		return 0, err
+	}
+	if a, ok := open.Get(v, pb.OpenAnswerKey{Seq: seq}); ok {
+		if _, here := conversation.Member(v, v.Caller().User); here {
+			return max(1, a.Attempt), nil
+		}
+	}
+	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil {
+		return 0, entity.Errorf(entity.NotFound, "message %d is no answer of an assistant, and waits for none", seq)
+	}
+	return 0, nil
+}
+
+func text(v *entity.View, req *pb.AnswerTextRequest) (*pb.AnswerTextResponse, error) {
+	attempt, err := readable(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.AnswerTextResponse{Attempt: attempt}
+	if attempt == 0 && !parts.Has(v, pb.AnswerPartKey{Seq: req.Seq}) {
+		resp.Text = conversation.Words(v.Event(req.Seq).Body.(*pb.MessageSent).Content)
+		return resp, nil
+	}
+	first, _ := partAt(v, req.Seq, req.Offset)
+	var page strings.Builder
+	for _, part := range parts.ScanRange(v, first, pb.AnswerPartKey{Seq: req.Seq + 1}) {
+		if resp.More = page.Len()+len(part.Text) > maxTextPage; resp.More {
+			break
+		}
+		page.WriteString(part.Text)
+	}
+	resp.Offset, resp.Text = first.Offset, page.String()
+	return resp, nil
+}
+
+// partAt returns the last part that begins at an offset or before, or the key of the first one and nil.
+func partAt(v entity.Viewer, seq uint64, offset uint32) (pb.AnswerPartKey, *pb.AnswerPart) {
+	for key, part := range parts.ScanBefore(v, pb.AnswerPartKey{Seq: seq, Offset: min(offset, maxAnswerBytes) + 1}) {
+		if key.Seq == seq {
+			return key, part
+		}
+		break
+	}
+	return pb.AnswerPartKey{Seq: seq}, nil
+}
+
+func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, error) {
+	if _, err := readable(v, req.Seq); err != nil {
+		return nil, err
+	}
+	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: req.Seq})
+	if me, _ := conversation.Member(v, v.Caller().User); me.GetNumber() != r.Asker {
+		r.Grants, r.LeftOut = nil, 0 // The latter depends on what people have decided about the asker.
+	}
+	r.Asker = 0
+	return r, nil
+}

@@ -1,0 +1,179 @@
+package assistants
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxAsked bounds the open questions of one person, in all conversations and through the AI API.
+	maxAsked = 16
+	// maxKeptBytes bounds each of the two texts in the record of a question.
+	maxKeptBytes = 4 << 10
+)
+
+var (
+	asked    = entity.TableBy[pb.OpenQuestionKey]()
+	counted  = entity.OneRow[pb.AskedQuestions]()
+	uses     = entity.TableBy[pb.AssistantUseKey]()
+	useTexts = entity.TableBy[pb.UseTextsKey]()
+)
+
+func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	a := tx.Policy().Assistant(req.Assistant)
+	if a == nil {
+		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
+	}
+	resp, waiting := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
+	for key, q := range asked.Scan(tx, nil) {
+		if waiting++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
+			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
+				resp.Refusal = pb.Generated_WITHDRAWN
+			}
+			return resp, nil
+		}
+	}
+	switch {
+	case !user.Consented(tx, asking):
+		resp.Refusal = pb.Generated_NOT_AGREED
+	case user.Suspended(tx):
+		resp.Refusal = pb.Generated_REFUSED
+	case questionsLeft(tx) == 0:
+		resp.Refusal = pb.Generated_NONE_LEFT
+	case waiting >= maxAsked:
+		resp.Refusal = pb.Generated_BUSY
+	default:
+		resp.Grants = useGrants(tx, a, req)
+		resp.Use = record(tx, a, req, resp.Grants)
+	}
+	return resp, nil
+}
+
+func rationOf(v entity.Viewer) user.Ration {
+	if user.Minor(v) {
+		return user.Ration(min(questionsPerDay.Of(v), minorQuestionsPerDay.Of(v)))
+	}
+	return user.Ration(questionsPerDay.Of(v))
+}
+
+func questionsLeft(v entity.Viewer) int {
+	count, _ := counted.Get(v)
+	if ration := rationOf(v); ration > 0 {
+		return ration.Left(v.Now(), count.GetCountsUntil())
+	}
+	return 0
+}
+
+// useGrants returns the grants for a question, and uses up those that are for one. These are made for a question in a conversation.
+func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest) []*pb.Grant {
+	all := slices.DeleteFunc(validGrants(tx), func(g *pb.Grant) bool {
+		return g.Assistant != a.UserId || !slices.Contains(a.Scopes, g.Scope) || g.Once && req.ConversationId == 0 ||
+			req.InGroup && g.ConversationId != req.ConversationId || g.Scope == pb.Grant_AREA && user.Minor(tx)
+	})
+	for _, g := range all {
+		if g.Once {
+			grants.Delete(tx, pb.GrantKey{Number: g.Id})
+			tx.Emit(&pb.GrantsChanged{})
+		}
+	}
+	return all
+}
+
+// record counts a question and begins its record. It returns its number, which is the time, unless another one has that.
+func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, granted []*pb.Grant) uint64 {
+	now := tx.Now()
+	number := uint64(now.UnixMilli())
+	for uses.Has(tx, useKey(number)) {
+		number++
+	}
+	count := counted.Edit(tx)
+	count.CountsUntil = rationOf(tx).Use(now, count.CountsUntil)
+	counted.Put(tx, count)
+	use := &pb.AssistantUse{At: now.UnixMilli(), Assistant: a.UserId, Model: a.Model, ByApi: req.ConversationId == 0}
+	for _, g := range granted {
+		if !slices.Contains(use.Scopes, g.Scope) {
+			use.Scopes = append(use.Scopes, g.Scope)
+		}
+	}
+	uses.Put(tx, useKey(number), use)
+	asked.Put(tx, pb.OpenQuestionKey{Number: number}, &pb.OpenQuestion{
+		ConversationId: req.ConversationId, Question: req.Question, Grants: granted, Until: now.Add(maxAnswerTime + time.Minute).UnixMilli(),
+	})
+	return number
+}
+
+func useKey(number uint64) pb.AssistantUseKey {
+	return pb.AssistantUseKey{Hour: entity.Hour(time.UnixMilli(int64(number))), Number: number}
+}
+
+// settle keeps no texts of minors, and none from before the consent.
+func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
+	key := useKey(req.Use)
+	if !asked.Has(tx, pb.OpenQuestionKey{Number: req.Use}) {
+		return &pb.SettleQuestionResponse{}, nil
+	}
+	asked.Delete(tx, pb.OpenQuestionKey{Number: req.Use})
+	begun, ok := uses.Get(tx, key)
+	if !ok || req.Outcome == nil {
+		return &pb.SettleQuestionResponse{}, nil
+	}
+	use := req.Outcome.CloneVT()
+	use.At, use.Assistant, use.Model, use.ByApi, use.Scopes = begun.At, begun.Assistant, begun.Model, begun.ByApi, begun.Scopes
+	uses.Put(tx, key, use)
+	if req.Texts != nil && user.Consented(tx, improving) && user.LastConsent(tx, improving.Name).At <= use.At && !user.Minor(tx) {
+		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
+			Question: conversation.Clip(req.Texts.Question, maxKeptBytes), Answer: conversation.Clip(req.Texts.Answer, maxKeptBytes),
+		})
+	}
+	return &pb.SettleQuestionResponse{}, nil
+}
+
+// stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back.
+func stillAsked(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
+	q, ok := asked.Get(v, pb.OpenQuestionKey{Number: req.Use})
+	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn}, nil
+}
+
+func listUses(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	return pageOfUses(v, req.Cursor, req.Limit)
+}
+
+func audit(tx *entity.Tx, req *pb.AuditUsesRequest) (*pb.ListUsesResponse, error) {
+	if err := user.RequireKnown(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_QUESTIONS_AUDITED, At: tx.Now().Truncate(time.Hour).UnixMilli()})
+	return pageOfUses(tx, req.Cursor, req.Limit)
+}
+
+func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsesResponse, error) {
+	last, items, err := entity.Paging(v, cursor, limit)
+	if err != nil {
+		return nil, err
+	}
+	before := pb.AssistantUseKey{Hour: math.MaxUint32}
+	if last != 0 {
+		before = useKey(last)
+	}
+	resp := &pb.ListUsesResponse{}
+	resp.Uses, resp.Cursor = entity.TakePage(func(yield func(pb.AssistantUseKey, *pb.UseItem) bool) {
+		for key, use := range uses.ScanBefore(v, before) {
+			if texts, _ := useTexts.Get(v, pb.UseTextsKey(key)); !yield(key, &pb.UseItem{Use: use, Texts: texts}) {
+				return
+			}
+		}
+	}, items, func(key pb.AssistantUseKey) uint64 { return key.Number })
+	return resp, nil
+}
