@@ -62,6 +62,7 @@ var imports = map[string]string{
 	"gateway/models/standin":      "gateway/models",
 	"gateway/push":                "actors/entity actors/pb gateway/keyfile gateway/outbound policies",
 	"gateway/review":              "gateway/models gateway/outbound",
+	"gateway/assist":              "actors/entity actors/pb actors/conversation gateway/limit gateway/models gateway/outbound gateway/review",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/auth gateway/limit gateway/httpapi gateway/outbound",
 	"gateway/monitor":             "actors/entity gateway/keyfile",
 	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/outbound gateway/signin",

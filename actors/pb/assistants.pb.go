@@ -3128,6 +3128,94 @@ func (x *TalkTurn) GetGrants() []uint64 {
 	return nil
 }
 
+type WaitingAnswersRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *WaitingAnswersRequest) Reset() {
+	*x = WaitingAnswersRequest{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingAnswersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingAnswersRequest) ProtoMessage() {}
+
+func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
+func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *WaitingAnswersRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type WaitingAnswersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Questions     []uint64               `protobuf:"varint,1,rep,packed,name=questions,proto3" json:"questions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitingAnswersResponse) Reset() {
+	*x = WaitingAnswersResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingAnswersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingAnswersResponse) ProtoMessage() {}
+
+func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
+func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
+	if x != nil {
+		return x.Questions
+	}
+	return nil
+}
+
 type BeginAnswerRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3138,7 +3226,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3238,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3251,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -3193,7 +3281,7 @@ type BeginAnswerResponse struct {
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3205,7 +3293,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3218,7 +3306,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -3271,7 +3359,7 @@ type WriteAnswerRequest struct {
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3283,7 +3371,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3296,7 +3384,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -3357,7 +3445,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3369,7 +3457,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3382,7 +3470,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -3401,7 +3489,7 @@ type CutAnswerRequest struct {
 
 func (x *CutAnswerRequest) Reset() {
 	*x = CutAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3501,7 @@ func (x *CutAnswerRequest) String() string {
 func (*CutAnswerRequest) ProtoMessage() {}
 
 func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3514,7 @@ func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerRequest.ProtoReflect.Descriptor instead.
 func (*CutAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CutAnswerRequest) GetQuestion() uint64 {
@@ -3444,7 +3532,7 @@ type CutAnswerResponse struct {
 
 func (x *CutAnswerResponse) Reset() {
 	*x = CutAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3544,7 @@ func (x *CutAnswerResponse) String() string {
 func (*CutAnswerResponse) ProtoMessage() {}
 
 func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3557,7 @@ func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerResponse.ProtoReflect.Descriptor instead.
 func (*CutAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
 }
 
 type NudgeAnswerRequest struct {
@@ -3481,7 +3569,7 @@ type NudgeAnswerRequest struct {
 
 func (x *NudgeAnswerRequest) Reset() {
 	*x = NudgeAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3493,7 +3581,7 @@ func (x *NudgeAnswerRequest) String() string {
 func (*NudgeAnswerRequest) ProtoMessage() {}
 
 func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3506,7 +3594,7 @@ func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerRequest.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *NudgeAnswerRequest) GetQuestion() uint64 {
@@ -3524,7 +3612,7 @@ type NudgeAnswerResponse struct {
 
 func (x *NudgeAnswerResponse) Reset() {
 	*x = NudgeAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3624,7 @@ func (x *NudgeAnswerResponse) String() string {
 func (*NudgeAnswerResponse) ProtoMessage() {}
 
 func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3637,7 @@ func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerResponse.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 var File_actors_feature_assistants_assistants_proto protoreflect.FileDescriptor
@@ -3787,7 +3875,11 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bTalkTurn\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
-	"\x06grants\x18\x03 \x03(\x04R\x06grants\"Y\n" +
+	"\x06grants\x18\x03 \x03(\x04R\x06grants\"@\n" +
+	"\x15WaitingAnswersRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"6\n" +
+	"\x16WaitingAnswersResponse\x12\x1c\n" +
+	"\tquestions\x18\x01 \x03(\x04R\tquestions\"Y\n" +
 	"\x12BeginAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\x92\x01\n" +
@@ -3812,7 +3904,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x11CutAnswerResponse\"0\n" +
 	"\x12NudgeAnswerRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
-	"\x13NudgeAnswerResponse2\xf7\r\n" +
+	"\x13NudgeAnswerResponse2\xe3\x0e\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
@@ -3831,7 +3923,8 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"StillAsked\x12\x1a.kith.v1.StillAskedRequest\x1a\x1b.kith.v1.StillAskedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Talk\x12\x14.kith.v1.TalkRequest\x1a\x15.kith.v1.TalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
+	"\x04Talk\x12\x14.kith.v1.TalkRequest\x1a\x15.kith.v1.TalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +
+	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x05Begin\x12\x1b.kith.v1.BeginAnswerRequest\x1a\x1c.kith.v1.BeginAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12b\n" +
 	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12H\n" +
 	"\x03Cut\x12\x19.kith.v1.CutAnswerRequest\x1a\x1a.kith.v1.CutAnswerResponse\"\n" +
@@ -3852,7 +3945,7 @@ func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(Grant_Scope)(0),               // 0: kith.v1.Grant.Scope
 	(AnswerReceipt_Field)(0),       // 1: kith.v1.AnswerReceipt.Field
@@ -3904,15 +3997,17 @@ var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(*TalkRequest)(nil),            // 47: kith.v1.TalkRequest
 	(*TalkResponse)(nil),           // 48: kith.v1.TalkResponse
 	(*TalkTurn)(nil),               // 49: kith.v1.TalkTurn
-	(*BeginAnswerRequest)(nil),     // 50: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),    // 51: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),     // 52: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),    // 53: kith.v1.WriteAnswerResponse
-	(*CutAnswerRequest)(nil),       // 54: kith.v1.CutAnswerRequest
-	(*CutAnswerResponse)(nil),      // 55: kith.v1.CutAnswerResponse
-	(*NudgeAnswerRequest)(nil),     // 56: kith.v1.NudgeAnswerRequest
-	(*NudgeAnswerResponse)(nil),    // 57: kith.v1.NudgeAnswerResponse
-	(Generated_Ending)(0),          // 58: kith.v1.Generated.Ending
+	(*WaitingAnswersRequest)(nil),  // 50: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil), // 51: kith.v1.WaitingAnswersResponse
+	(*BeginAnswerRequest)(nil),     // 52: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),    // 53: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),     // 54: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),    // 55: kith.v1.WriteAnswerResponse
+	(*CutAnswerRequest)(nil),       // 56: kith.v1.CutAnswerRequest
+	(*CutAnswerResponse)(nil),      // 57: kith.v1.CutAnswerResponse
+	(*NudgeAnswerRequest)(nil),     // 58: kith.v1.NudgeAnswerRequest
+	(*NudgeAnswerResponse)(nil),    // 59: kith.v1.NudgeAnswerResponse
+	(Generated_Ending)(0),          // 60: kith.v1.Generated.Ending
 }
 var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
@@ -3929,18 +4024,18 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	17, // 11: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
 	0,  // 12: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
 	1,  // 13: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
-	58, // 14: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
+	60, // 14: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
 	35, // 15: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
 	30, // 16: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
 	31, // 17: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
-	58, // 18: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
+	60, // 18: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
 	17, // 19: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
 	30, // 20: kith.v1.SettleQuestionRequest.outcome:type_name -> kith.v1.AssistantUse
 	31, // 21: kith.v1.SettleQuestionRequest.texts:type_name -> kith.v1.UseTexts
 	44, // 22: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
 	49, // 23: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
 	25, // 24: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
-	58, // 25: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
+	60, // 25: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
 	2,  // 26: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
 	5,  // 27: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
 	8,  // 28: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
@@ -3957,32 +4052,34 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	42, // 39: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
 	45, // 40: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
 	47, // 41: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
-	50, // 42: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
-	52, // 43: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	54, // 44: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
-	56, // 45: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
-	3,  // 46: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 47: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
-	9,  // 48: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
-	25, // 49: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
-	12, // 50: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
-	20, // 51: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
-	22, // 52: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
-	24, // 53: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	34, // 54: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
-	34, // 55: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
-	37, // 56: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	39, // 57: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
-	41, // 58: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
-	43, // 59: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
-	46, // 60: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
-	48, // 61: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
-	51, // 62: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
-	53, // 63: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	55, // 64: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
-	57, // 65: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
-	46, // [46:66] is the sub-list for method output_type
-	26, // [26:46] is the sub-list for method input_type
+	50, // 42: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
+	52, // 43: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
+	54, // 44: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
+	56, // 45: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
+	58, // 46: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
+	3,  // 47: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
+	6,  // 48: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
+	9,  // 49: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
+	25, // 50: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
+	12, // 51: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
+	20, // 52: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
+	22, // 53: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
+	24, // 54: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
+	34, // 55: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
+	34, // 56: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
+	37, // 57: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
+	39, // 58: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
+	41, // 59: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
+	43, // 60: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
+	46, // 61: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
+	48, // 62: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
+	51, // 63: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
+	53, // 64: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
+	55, // 65: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
+	57, // 66: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
+	59, // 67: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
+	47, // [47:68] is the sub-list for method output_type
+	26, // [26:47] is the sub-list for method input_type
 	26, // [26:26] is the sub-list for extension type_name
 	26, // [26:26] is the sub-list for extension extendee
 	0,  // [0:26] is the sub-list for field type_name
@@ -4001,7 +4098,7 @@ func file_actors_feature_assistants_assistants_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -53,6 +53,7 @@ import (
 //
 //	advance 48h               time passes, and timers fire
 //	policy baba max_invites=2 sets the tenant's profile and changes some keys
+//	assistants ask            the tenant has the assistant "assistant~ask" until the next policy
 //	sweep ann                 what happens to a user when the server starts with that policy
 //	tenant 2                  the tenant of the callers below
 //	replay bob $team after=3  what bob's device receives after it has missed events
@@ -170,6 +171,11 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		}
 	case d.Cmd == "policy":
 		return "", s.setPolicy(d.CmdArgs[0].Key, d.CmdArgs[1:])
+	case d.Cmd == "assistants":
+		s.policy.Assistants = nil
+		for _, arg := range d.CmdArgs {
+			s.policy.Assistants = append(s.policy.Assistants, Assistant(arg.Key))
+		}
 	case d.Cmd == "tenant":
 		n, err := strconv.ParseUint(d.CmdArgs[0].Key, 10, 32)
 		s.tenant = entity.Tenant(n)

@@ -16,11 +16,13 @@ import (
 	gotoml "github.com/pelletier/go-toml/v2"
 
 	"kith/actors/entity"
+	"kith/gateway/assist"
 	"kith/gateway/certs"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
 	"kith/gateway/push"
+	"kith/gateway/review"
 	"kith/gateway/signin"
 )
 
@@ -60,6 +62,8 @@ type Config struct {
 	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
 	// It does not exist if the file has other tenants.
 	Tenants map[string]Tenant `koanf:"tenants"`
+	// Assistants are users for whom a model answers, by name. Default: none.
+	Assistants map[string]assist.Config `koanf:"assistants"`
 	// Origins are the web pages that may connect, for example "https://app.example.org" or
 	// "http://localhost:3000", or "*" for all. Only browsers send an origin, so this does not
 	// apply to other clients. Default: only pages from the server's own host and port.
@@ -205,6 +209,8 @@ type Tenant struct {
 	Scanner files.Scanner `koanf:"scanner"`
 	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
 	Push push.Config `koanf:"push"`
+	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.
+	Review review.Config `koanf:"review"`
 }
 
 // KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.

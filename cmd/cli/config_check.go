@@ -96,6 +96,7 @@ func (c Config) Validate() error {
 		k.refuse("shutdown_timeout is %v; it must be from 1s to 10m", c.ShutdownTimeout)
 	}
 	c.checkTenants(&k)
+	c.checkAssistants(&k)
 	return errors.Join(k.errs...)
 }
 
@@ -158,6 +159,7 @@ func (c Config) checkTenants(k *checker) {
 		k.lines(key+".webhook.", t.Webhook.Validate())
 		k.lines(key+".scanner.", t.Scanner.Validate())
 		k.lines(key+".push.", t.Push.Validate())
+		k.lines(key+".review.", t.Review.Validate())
 	}
 }
 

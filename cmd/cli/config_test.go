@@ -42,7 +42,7 @@ func TestWithoutAnythingThereIsADemoTenantOnLoopback(t *testing.T) {
 		t.Errorf("config = %+v\nwant %+v", c, want)
 	}
 	dev, _ := entity.Profile("dev")
-	if len(c.Tenants) != 1 || c.Tenants["demo"].Policy != dev {
+	if len(c.Tenants) != 1 || !reflect.DeepEqual(c.Tenants["demo"].Policy, dev) {
 		t.Errorf("tenants = %+v, want demo with the profile dev", c.Tenants)
 	}
 	if c.publicDoor() != "" {

@@ -11,6 +11,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/gateway/assist"
 	"kith/gateway/files"
 	"kith/gateway/outbound"
 	"kith/gateway/push"
@@ -132,7 +133,7 @@ func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 
 // followers returns all followers of the journal, by name.
 func (n *node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{outbound.Follower: n.outbound, push.Follower: n.push}
+	all := map[string]host.Follower{outbound.Follower: n.outbound, push.Follower: n.push, assist.Follower: n.assist}
 	for name, f := range n.depot.Followers() {
 		all[name] = f
 	}

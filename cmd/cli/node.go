@@ -23,6 +23,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/gateway/assist"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/console"
@@ -65,6 +66,7 @@ type node struct {
 	requests  *limit.Requests // the budgets of users, over HTTP and WebSocket together
 	outbound  *outbound.Worker
 	push      *push.Worker
+	assist    *assist.Worker
 	backups   string     // their folder
 	backingUp sync.Mutex // held while a backup is made
 	checking  sync.Mutex // held while the files are checked
@@ -137,7 +139,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 		return nil, err
 	}
 	n.backups, err = config.backupDir()
-	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry)); err != nil {
+	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
 		return nil, err
 	}
 	n.purger = newPurger(config, n.db, n.purgeIndex, log)
@@ -158,6 +160,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	}
 	if err != nil {
 		n.outbound.Stop(context.Background())
+		n.assist.Stop()
 		n.depot.Stop()
 		return nil, errors.Join(err, n.host.Stop(context.Background()))
 	}
@@ -170,6 +173,7 @@ func (n *node) resume(deliver func()) {
 	n.catchUp()
 	deliver()
 	n.push.Serve(n.host)
+	n.assist.Serve(n.host)
 }
 
 // catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
@@ -435,6 +439,7 @@ func (n *node) stop(ctx context.Context) error {
 	sockets := make(chan error, 1)
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
+	n.assist.Stop()
 	n.push.Stop(ctx)
 	n.outbound.Stop(ctx) // Before the host, which stores the results of its attempts.
 	n.background.Wait()
@@ -492,6 +497,9 @@ func (c Config) otherFiles() (n int) {
 			n += t.SignIn.Connections()
 		}
 	}
+	for _, a := range c.Assistants {
+		n += a.Connections()
+	}
 	return n + c.depotFiles() + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
@@ -509,7 +517,7 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 			}
 		}
 		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
-		t.Policy.Push = t.Push.Offer()
+		t.Policy.Push, t.Policy.Assistants = t.Push.Offer(), c.assistantsOf(name)
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

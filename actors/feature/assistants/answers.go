@@ -20,6 +20,14 @@ const (
 	partBytes = 512
 )
 
+func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersResponse, error) {
+	resp := &pb.WaitingAnswersResponse{}
+	for key := range open.Scan(v, nil) {
+		resp.Questions = append(resp.Questions, key.Seq)
+	}
+	return resp, nil
+}
+
 func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, error) {
 	key := pb.OpenAnswerKey{Seq: req.Question}
 	if !wanted(tx, req.Question) {

@@ -30,6 +30,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(text),
 	entity.Query(receipt),
 
+	entity.Query(waiting),
 	entity.Command(begin),
 	entity.Command(write),
 	entity.Command(stop),

@@ -33,9 +33,9 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	if a == nil {
 		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
 	}
-	resp, waiting := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
+	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
 	for key, q := range asked.Scan(tx, nil) {
-		if waiting++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
+		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
 			}
@@ -49,7 +49,7 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 		resp.Refusal = pb.Generated_REFUSED
 	case questionsLeft(tx) == 0:
 		resp.Refusal = pb.Generated_NONE_LEFT
-	case waiting >= maxAsked:
+	case earlier >= maxAsked:
 		resp.Refusal = pb.Generated_BUSY
 	default:
 		resp.Grants = useGrants(tx, a, req)
@@ -118,7 +118,8 @@ func useKey(number uint64) pb.AssistantUseKey {
 // settle keeps no texts of minors, and none from before the consent.
 func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
 	key := useKey(req.Use)
-	if !asked.Has(tx, pb.OpenQuestionKey{Number: req.Use}) {
+	q, ok := asked.Get(tx, pb.OpenQuestionKey{Number: req.Use})
+	if !ok {
 		return &pb.SettleQuestionResponse{}, nil
 	}
 	asked.Delete(tx, pb.OpenQuestionKey{Number: req.Use})
@@ -128,8 +129,11 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 	}
 	use := req.Outcome.CloneVT()
 	use.At, use.Assistant, use.Model, use.ByApi, use.Scopes = begun.At, begun.Assistant, begun.Model, begun.ByApi, begun.Scopes
+	if q.Withdrawn {
+		use.Ending = pb.Generated_WITHDRAWN
+	}
 	uses.Put(tx, key, use)
-	if req.Texts != nil && user.Consented(tx, improving) && user.LastConsent(tx, improving.Name).At <= use.At && !user.Minor(tx) {
+	if req.Texts != nil && !q.Withdrawn && user.Consented(tx, improving) && user.LastConsent(tx, improving.Name).At <= use.At && !user.Minor(tx) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
 			Question: conversation.Clip(req.Texts.Question, maxKeptBytes), Answer: conversation.Clip(req.Texts.Answer, maxKeptBytes),
 		})

@@ -1,0 +1,270 @@
+// Package assist has models write the answers of assistants. The feature assistants decides who may ask and what a model is
+// shown, and keeps each answer; this package only carries texts between its Steps, the reviewer and the model.
+//
+// A Worker follows the journal. Whenever an answer is awaited or has ended, it asks the conversation which ones are open, starts
+// those that it lacks and drops the others. With that the event is done: a timer of the conversation asks again for an answer
+// that does not grow, so nothing here has to survive a crash. answer.go makes one answer, prompt.go puts together what the model
+// is shown.
+//
+// Questions and answers are never logged.
+package assist
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/models"
+	"kith/gateway/outbound"
+	"kith/gateway/review"
+)
+
+// Follower is the name under which a Worker follows the journal.
+const Follower = "assistants"
+
+// maxAnswers bounds the answers that are written or wait for their model. 20,000: some 200 MB. Others are asked for again.
+const maxAnswers = 20_000
+
+// Deps has what a Worker needs.
+type Deps struct {
+	Registry   *entity.Registry
+	Secret     entity.Secret
+	Assistants map[string]Config        // by name; validated
+	Tenants    map[string]review.Config // by name; validated
+	Log        *slog.Logger
+	Metrics    prometheus.Registerer
+}
+
+// A Node executes calls. host.Host is one.
+type Node interface {
+	outbound.Node
+	Now() time.Time
+}
+
+// An Assistant is a model with its settings.
+type Assistant struct {
+	Config
+	Item   *pb.AssistantItem
+	Client *models.Client
+
+	streams chan struct{} // has a value for each request in progress
+}
+
+// Enter waits until the model has room for one more request. Call leave when that has ended.
+func (a *Assistant) Enter(ctx context.Context) (leave func(), err error) {
+	select {
+	case a.streams <- struct{}{}:
+		return func() { <-a.streams }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// A Worker writes the answers of all tenants. It implements host.Follower. Events wait until Serve is called.
+type Worker struct {
+	deps       Deps
+	assistants map[string]*Assistant       // by name
+	reviewers  map[string]*review.Reviewer // by the name of the tenant
+	metrics    *metrics
+
+	serving chan struct{} // closed by Serve, which sets the next two
+	node    Node
+	tenants map[entity.Tenant]string // their names
+
+	ctx     context.Context // ends with Stop
+	stop    context.CancelFunc
+	running sync.WaitGroup
+
+	mu      sync.Mutex                                   // guards the fields below
+	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
+	count   int
+}
+
+// New reads the keys of the models.
+func New(deps Deps) (w *Worker, err error) {
+	w = &Worker{
+		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*review.Reviewer{}, serving: make(chan struct{}),
+		answers: map[entity.Ref]map[uint64]context.CancelFunc{},
+	}
+	for name, c := range deps.Assistants {
+		client, err := models.New(c.endpoint(), models.Limits{Silence: c.Silence})
+		if err != nil {
+			return nil, fmt.Errorf("assistants.%s.%w", name, err)
+		}
+		w.assistants[name] = &Assistant{Config: c, Item: c.Item(name), Client: client, streams: make(chan struct{}, c.Connections())}
+	}
+	for name, c := range deps.Tenants {
+		if w.reviewers[name], err = review.New(c); err != nil {
+			return nil, fmt.Errorf("tenants.%s.review.%w", name, err)
+		}
+	}
+	w.ctx, w.stop = context.WithCancel(context.Background())
+	w.metrics, err = newMetrics(deps.Metrics)
+	return w, err
+}
+
+// Serve begins to answer. Call it once.
+func (w *Worker) Serve(node Node) {
+	w.node, w.tenants = node, map[entity.Tenant]string{}
+	for name := range w.deps.Tenants {
+		if t, ok := node.Tenant(name); ok {
+			w.tenants[t] = name
+		}
+	}
+	close(w.serving)
+}
+
+// Stop ends all work. The answers stay open, and are begun again after the next start.
+func (w *Worker) Stop() {
+	w.mu.Lock()
+	w.stop()
+	w.mu.Unlock()
+	w.running.Wait()
+	for _, a := range w.assistants {
+		a.Client.Close()
+	}
+	for _, r := range w.reviewers {
+		r.Close()
+	}
+}
+
+// Assistant returns a tenant's assistant by its name or its user id, or nil. Like Reviewer, it must not be called before Serve.
+func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
+	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && a.Serves(w.tenants[t]) {
+		return a
+	}
+	return nil
+}
+
+// Reviewer returns the reviewer of a tenant.
+func (w *Worker) Reviewer(t entity.Tenant) *review.Reviewer { return w.reviewers[w.tenants[t]] }
+
+// Wants implements host.Follower.
+func (w *Worker) Wants(entity.Tenant) bool { return true }
+
+// Handle implements host.Follower.
+func (w *Worker) Handle(e entity.Entry, done func(error)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.ctx.Err() != nil {
+		return // The event comes again after the next start.
+	}
+	w.running.Go(func() { // It ends with its one query, or with Stop.
+		select {
+		case <-w.ctx.Done():
+			return
+		case <-w.serving:
+		}
+		waiting, err := call[*pb.WaitingAnswersResponse](w.ctx, w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
+		if err == nil { // Otherwise the conversation asks again.
+			w.match(e, waiting.Questions)
+		}
+		done(nil)
+	})
+}
+
+// match makes the answers in progress those that were open at an event or later.
+func (w *Worker) match(e entity.Entry, questions []uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for question, cancel := range w.answers[e.Ref] {
+		if question < e.Seq && !slices.Contains(questions, question) {
+			cancel()
+		}
+	}
+	for _, question := range questions {
+		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.ctx.Err() != nil {
+			continue
+		}
+		if w.answers[e.Ref] == nil {
+			w.answers[e.Ref] = map[uint64]context.CancelFunc{}
+		}
+		ctx, cancel := context.WithCancel(w.ctx)
+		w.answers[e.Ref][question] = cancel
+		w.count++
+		w.metrics.open.Inc()
+		w.running.Go(func() { // It ends with the answer, or with Stop.
+			defer w.drop(e.Ref, question)
+			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
+		})
+	}
+}
+
+func (w *Worker) drop(in entity.Ref, question uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.answers[in][question]()
+	if delete(w.answers[in], question); len(w.answers[in]) == 0 {
+		delete(w.answers, in)
+	}
+	w.count--
+	w.metrics.open.Dec()
+}
+
+const (
+	// maxTries is how often a call is made while the server is overloaded, with tryPause between them.
+	maxTries, tryPause = 10, 200 * time.Millisecond
+)
+
+// call makes a call of the server, and returns its reply.
+func call[Resp proto.Message](ctx context.Context, w *Worker, caller entity.Caller, req proto.Message) (reply Resp, err error) {
+	for try := 1; ; try++ {
+		c, refusal := w.deps.Registry.OwnCall(caller, req)
+		if refusal != nil {
+			return reply, refusal
+		}
+		result := make(chan entity.Result, 1) // There is exactly one.
+		w.node.Submit(c, func(r entity.Result) { result <- r })
+		select {
+		case <-ctx.Done():
+			return reply, ctx.Err()
+		case r := <-result:
+			if r.Err == nil {
+				return r.Reply.(Resp), nil
+			}
+			if r.Err.Code != entity.Overloaded || try == maxTries || !pause(ctx, tryPause) {
+				return reply, r.Err
+			}
+		}
+	}
+}
+
+// pause waits, and reports whether the context has lasted.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+type metrics struct {
+	open            prometheus.Gauge
+	endings, tokens *prometheus.CounterVec
+}
+
+func newMetrics(r prometheus.Registerer) (*metrics, error) {
+	m := &metrics{
+		open: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "kith_assistant_answers_open", Help: "Answers in conversations that are being written, or wait for room at their model.",
+		}),
+		endings: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kith_assistant_answers_total", Help: "Answers in conversations, by how they ended.",
+		}, []string{"assistant", "ending"}),
+		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kith_assistant_tokens_total", Help: "Tokens that models have read and written for answers in conversations.",
+		}, []string{"assistant", "way"}),
+	}
+	return m, errors.Join(r.Register(m.open), r.Register(m.endings), r.Register(m.tokens))
+}
