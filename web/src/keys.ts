@@ -1,7 +1,7 @@
 // The keys that work everywhere. Those of a part are with the part; profiles/shortcuts.tsx lists all.
 
 import { openShortcuts } from './profiles/open.tsx';
-import { go, route, toChat, toTribe } from './route.ts';
+import { go, route, toAsk, toChat, toTribe } from './route.ts';
 import { asking, toSearch } from './search/own.ts';
 import { chats } from './store/state.ts';
 
@@ -32,6 +32,7 @@ function step(by: 1 | -1) {
 function back() {
   const at = route.value;
   if (at.at === 'tribes' && at.path[0]) return go(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
+  if (at.at === 'ask' && at.who) return go(toAsk());
   if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return go(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);

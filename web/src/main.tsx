@@ -26,8 +26,8 @@ import './profiles/appearance.ts';
 import './profiles/copy.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
 import { beginPush } from './push/own.ts';
-import { readRoute, route, toNearby, toPerson, toSettings, toTribe } from './route.ts';
-import { isMuted } from './store/dialog.ts';
+import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toTribe } from './route.ts';
+import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
 import { language, number, preferred, speak, t } from './text/index.ts';
@@ -48,10 +48,11 @@ function App() {
       <Strip />
       {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
       {due.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="DueStrip" quiet />}
-      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
+      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
         <Rail />
         <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />
           : at.at === 'tribes' ? <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
+          : at.at === 'ask' ? <Lazy load={() => import('./assistant/section.tsx')} what="Ask" />
           : near ? <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" /> : <><Chats /><Chat /></>}</main>
       </div>
       <Menu />
@@ -74,6 +75,7 @@ function Rail() {
         {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || activity.value.some((n) => n.unread)) && <span class="badge dot"><span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
         {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
+      <a class="go" href={toAsk()} aria-current={here(at === 'ask')}><Icon name="ask" /><span>{t.ask}</span></a>
       {offered.value && <a class="go" href={toNearby} aria-current={here(at === 'nearby')}><Icon name="nearby" /><span>{t.nearby}</span>
         {nearby.value?.area && <span class="badge dot"><span class="sr"> {t.shownNearby}</span></span>}</a>}
       <span class="rest" />
@@ -92,6 +94,7 @@ function Chat() {
   if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files))) return <Lazy load={() => import('./tribes/page.tsx')} what="AmongChats" props={{ dialog, seq: at.seq }} />;
   if (at.at === 'chat' && at.details) return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED') return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
+  if (at.at === 'chat' && isAssistant(dialog.peer)) return <Lazy key={dialog.peer} load={() => import('./assistant/talk.tsx')} what="Talk" props={{ id: dialog.peer!, seq: at.seq, up: '#/' }} />;
   return <Conversation key={at.at === 'chat' && at.conversation} dialog={dialog} seq={at.at === 'chat' ? at.seq : undefined} />;
 }
 

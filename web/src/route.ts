@@ -8,6 +8,7 @@ export type Route =
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
+  | { at: 'ask'; who: string }
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
@@ -17,7 +18,7 @@ const read = (): Route => {
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 't') return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
-    if (at === 'people') return { at, who: decodeURIComponent(a ?? '') };
+    if (at === 'people' || at === 'ask') return { at, who: decodeURIComponent(a ?? '') };
   } catch { /* A broken address is like an unknown one. */ }
   return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
 };
@@ -29,6 +30,7 @@ addEventListener('hashchange', readRoute);
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
+export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };

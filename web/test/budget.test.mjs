@@ -34,7 +34,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
     assert.deepEqual(await ann.page.evaluate(() => globalThis.moved), [], 'something on the screen moved while it loaded');
 
     const first = new Set(loaded);
-    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${meeting}`, `t/${meeting}/events`, 't/favourites', 't/discover', 't/recommended', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
+    for (const place of [`c/${talk}`, `c/${talk}/details`, `c/${talk}/files`, 'people', `people/${bob.id}`, 't', `t/${tribe}`, `t/${tribe}/${posted}`, `t/${tribe}/members`, `t/${meeting}`, `t/${meeting}/events`, 't/favourites', 't/discover', 't/recommended', 'ask', 'nearby', 'settings', 'settings/profile', 'settings/notifications', 'settings/privacy', 'settings/security', 'settings/devices', 'settings/language', 'settings/storage', 'settings/keys', 'settings/terms']) {
       await open(ann.page, place);
       const more = [...await files(ann.page)].filter((file) => !loaded.has(file));
       const size = await sizeOf(more);

@@ -8,6 +8,7 @@ import './tribes.test.mjs';
 import './albums.test.mjs';
 import './gatherings.test.mjs';
 import './feed.test.mjs';
+import './assistant.test.mjs';
 import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';

@@ -57,7 +57,7 @@ export class World {
 
   /** reader is somebody without a browser: they act through the API alone. */
   async reader(name) {
-    const person = new Person(name, `${name.toLowerCase()}-${this.number}`);
+    const person = new Person(name, `${name.toLowerCase()}-${this.number}`, this.server);
     this.people.push(person);
     await person.call('Profiles.Change', { request_id: 'name', first_name: name });
     return person;
@@ -118,6 +118,7 @@ export class World {
       await this.#close();
     } finally {
       await this.pushes?.stop();
+      await this.model?.stop();
       await this.server?.stop();
     }
   }

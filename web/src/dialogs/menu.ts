@@ -1,7 +1,7 @@
 // What can be done with a chat without opening it.
 
 import { openMissed } from '../catchup/own.ts';
-import { isMuted, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isMuted, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change, chats, person } from '../store/state.ts';
 import { openMenu } from '../look/menu.tsx';
@@ -53,7 +53,7 @@ export function chatMenu(event: Event, d: Dialog) {
       icon: 'bin', name: t.clear, bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),
     },
-    Boolean(d.peer) && !person(d.peer!).gone && {
+    Boolean(d.peer) && !person(d.peer!).gone && !isAssistant(d.peer) && {
       icon: 'block', name: d.side === 'CLOSED' ? t.unblock : t.block, bad: d.side !== 'CLOSED',
       act: async () => { const ways = await import('../people/ways.tsx'); (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!); },
     },

@@ -16,7 +16,7 @@ const offer = async (d: Dialog, files: File[], documents = false) => (await impo
 export const pick = (d: Dialog, documents: boolean) => askFor(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
 
 /** useOffered takes the files that are pasted or dropped anywhere on the page. It says whether some are being dragged over it. */
-export function useOffered(d: Dialog): boolean {
+export function useOffered(d: Dialog, takes = true): boolean {
   const depth = useSignal(0); // Each element that they pass says that they come and go.
   useEffect(() => {
     const stop = new AbortController();
@@ -30,8 +30,8 @@ export function useOffered(d: Dialog): boolean {
     on('dragenter', () => { depth.value++; });
     on('dragleave', () => { depth.value = Math.max(0, depth.value - 1); });
     on('dragover', () => {});
-    for (const type of ['drop', 'paste'] as const) on(type, (files) => { depth.value = 0; if (files.length) void offer(d, files); });
+    for (const type of ['drop', 'paste'] as const) on(type, (files) => { depth.value = 0; if (files.length && takes) void offer(d, files); });
     return () => stop.abort();
   }, [d.conversation_id, d.info]);
-  return depth.value > 0;
+  return takes && depth.value > 0;
 }

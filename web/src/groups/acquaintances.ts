@@ -3,7 +3,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { call } from '../api/link.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { everyPage } from '../store/mine.ts';
 import { post } from '../store/outbox.ts';
 import { chats, dialogs, me } from '../store/state.ts';
@@ -46,7 +46,7 @@ async function meetIn({ conversation_id = 0 }: Dialog) {
 export const acquaintances = computed(() => {
   const known = new Set([...chats.value.flatMap((d) => d.peer ?? []), ...groups.value.keys()]);
   known.delete(me.value);
-  return [...known].slice(0, offered);
+  return [...known].filter((id) => !isAssistant(id)).slice(0, offered);
 });
 
 /** inCommon are the groups in which somebody else is, too. */

@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
+import { assistants } from '../assistant/offered.ts';
 import { oneStop } from '../look/arrows.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -13,7 +14,7 @@ import { Wait } from '../look/wait.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { follow, whetherThere } from '../profiles/presence.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { me, meet, nameOf, person } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
@@ -83,10 +84,12 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
     items.value = items.value?.flatMap((m) => (m.user_id === id ? members : m));
   }, () => {});
   const people = ranked(items.value ?? []);
+  const absent = d.info?.type === 'GROUP' && may(d, 'invite') && items.value && !words ? assistants().filter((a) => !people.some((m) => m.user_id === a.user_id)) : [];
   return (
     <>
       <ul class="card rows people" {...oneStop}>
         {may(d, 'invite') && !words && <li><button class="wide" data-item tabIndex={-1} onClick={() => openSheet(inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'))}><i class="face add"><Icon name="plus" /></i>{t.invitePeople}</button></li>}
+        {absent.length > 0 && <li><button class="wide" data-item tabIndex={-1} onClick={async () => openSheet((await import('../assistant/group.tsx')).adding(conversation_id, absent))}><i class="face add"><Icon name="ask" /></i>{t.addAssistant}</button></li>}
         {!items.value && (words && !open.value ? <li class="soft">{t.offline}</li> : <Wait />)}
         {words && whole && !people.length && <li class="soft"><span role="status">{t.nothingFound}</span></li>}
         {people.map((m) => <One key={m.user_id} group={group} member={m.user_id === me.value ? group?.me ?? m : m} happens={happens} renew={() => renew(m.user_id!)} />)}
@@ -111,7 +114,7 @@ function One(shown: Shown) {
     <li onContextMenu={items.length ? menu : undefined}>
       <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
         <PersonFace id={id} size={36} presence />
-        <span class="grow cut"><b dir="auto">{nameOf(p)}</b><br /><span class="small soft">{id === me.value ? t.online : whetherThere(p.presence)}</span></span>
+        <span class="grow cut"><b dir="auto">{nameOf(p)}</b><br /><span class="small soft">{id === me.value ? t.online : p.assistant ? t.marks.ASSISTANT : whetherThere(p.presence)}</span></span>
         <span class="labels">
           {m.restriction && <span class="chip warn">{say.restricted}</span>}
           {roles[0] && <span class="chip" dir="auto" title={roles.map((r) => r.name).join(', ')}>{roles[0].name}{roles.length > 1 && ` +${roles.length - 1}`}</span>}
@@ -133,7 +136,8 @@ function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
   const conversation_id = group.conversation_id!;
   const user_id = m.user_id!;
   const name = nameOf(person(user_id));
-  const owner = group.role === 'OWNER';
+  const human = !isAssistant(user_id);
+  const owner = human && group.role === 'OWNER';
   const can = (right: Right) => Boolean(group.rights?.includes(right));
   const sheet = (which: 'askRoles' | 'askRestrict' | 'askBan') => async () => (await import('./member.tsx'))[which](conversation_id, user_id, renew);
   const appoint = (role: Role) => {
@@ -143,8 +147,8 @@ function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
   const all: (Item | false)[] = [
     owner && (m.role === 'ADMIN' ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') } : { icon: 'key', name: t.makeAdmin, act: () => appoint('ADMIN') }),
     owner && { icon: 'flag', name: t.makeOwner, act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')) },
-    can('MANAGE_ROLES') && { icon: 'star', name: say.rolesAndTitle, act: sheet('askRoles') },
-    can('RESTRICT') && { icon: 'quiet', name: say.restrict, act: sheet('askRestrict') },
+    human && can('MANAGE_ROLES') && { icon: 'star', name: say.rolesAndTitle, act: sheet('askRoles') },
+    human && can('RESTRICT') && { icon: 'quiet', name: say.restrict, act: sheet('askRestrict') },
     can('BAN') && { icon: 'out', name: t.remove, bad: true, act: sheet('askBan') },
   ];
   return all.filter((item) => item !== false);

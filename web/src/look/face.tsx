@@ -1,10 +1,10 @@
 // Faces: people are round, groups and channels are square, tribes are hexagons. Without a picture they have
-// their initials on a colour of their own.
+// their initials on a colour of their own. Assistants have a sign that nobody else can have.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { open } from '../api/link.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
 import { Lazy } from './lazy.tsx';
@@ -32,6 +32,7 @@ const photos = () => import('../files/face.tsx');
 /** Face is a picture without words: the name is beside it. */
 export function Face({ id, name, picture, size, shape, here, children }: Shape) {
   const missing = useSignal(''); // A picture that could not be loaded, for example without a network.
+  if (isAssistant(`${id}`)) return <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true"><Icon name="ask" /></span>;
   return (
     <span class={`face${shape ? ` ${shape}` : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
       {picture && isArt(picture) && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}

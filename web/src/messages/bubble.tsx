@@ -5,6 +5,7 @@ import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
 import { again, discard, pending, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
+import { answers } from '../assistant/own.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
 import { Carried, frameOf } from '../files/frame.tsx';
@@ -39,6 +40,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
   const picture = trusted ? pictureOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
+  const Generated = body.generated && answers()?.Generated;
   return (
     <div class={`bubble ${picture ? 'photo' : frame?.kind ?? ''}`} style={frame?.style} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
@@ -46,11 +48,13 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
       {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
       {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
-      {isPoll(body) ? <Poll dialog={d} message={message} />
+      {Generated ? <Generated conversation={conversation} message={message} />
+        : isPoll(body) ? <Poll dialog={d} message={message} />
         : body.content.location || body.content.live ? <div class="located"><Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet /></div>
         : body.content.shared_post && trusted ? <div class="located handing"><Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet /></div>
         : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
       <span class="at" title={moment(message.at)}>
+        {body.generated && !body.generated.notice && <><Icon name="ask" small /><span>{t.generated}</span>·</>}
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
         <time dateTime={new Date(message.at).toISOString()}>{body.edited_at ? `${t.edited} ` : ''}{clock(message.at)}</time>
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
@@ -81,7 +85,7 @@ function Content({ message, picture }: { message: Message['body']; picture?: str
 }
 
 /** Quote leads to the message that is answered. */
-function Quote({ conversation, message }: { conversation: number; message: Message['body'] }) {
+export function Quote({ conversation, message }: { conversation: number; message: Message['body'] }) {
   const seq = message.reply_to!;
   const original = find(log(conversation).value, seq);
   const by = message.replied_by ?? original?.by;

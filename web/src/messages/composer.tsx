@@ -1,6 +1,7 @@
 // Where the person writes. What was begun stays: here, and as a draft on their other devices.
 
 import { batch, useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/link.ts';
@@ -67,13 +68,16 @@ export function edit(conversation: number, message: Message) {
 /** typingPace is how often the others hear that the person is writing. */
 const typingPace = 3000;
 
-export function Composer({ dialog: d }: { dialog: Dialog }) {
+/** Asks makes it a field for questions to an assistant, which are only text. While there is `stop`, it stands in the place of Send. */
+interface Asks { hint: string; held: boolean; stop: ComponentChildren }
+
+export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
   const conversation = d.conversation_id!;
   const field = useRef<HTMLTextAreaElement>(null);
   const told = useRef(0);
   const caret = useRef<number>(undefined);
   const recording = useSignal(false);
-  const dragged = useOffered(d);
+  const dragged = useOffered(d, !asks);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   useLayoutEffect(() => {
@@ -104,7 +108,7 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
     if (edits) editing(conversation).value = undefined;
     else begin(conversation, { reply_seq: undefined });
   };
-  const ready = Boolean(text.trim()) || takesCaption(edits?.body.content); // A caption can be taken away.
+  const ready = (Boolean(text.trim()) && !asks?.held) || takesCaption(edits?.body.content); // A caption can be taken away.
   const submit = (at?: number) => {
     if (!ready) return;
     told.current = 0;
@@ -130,14 +134,14 @@ export function Composer({ dialog: d }: { dialog: Dialog }) {
         </div>
       )}
       {mentions.list}
-      <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}><Icon name="attach" /></button>
-      <textarea class="text" id="write" ref={field} rows={1} dir="auto" placeholder={t.message} aria-label={t.message} aria-activedescendant={mentions.active} value={text}
+      {!asks && <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}><Icon name="attach" /></button>}
+      <textarea class="text" id="write" ref={field} rows={1} dir="auto" placeholder={asks?.hint ?? t.message} aria-label={t.message} aria-activedescendant={mentions.active} value={text}
         onInput={(e) => { write(e.currentTarget); mentions.moved(e.currentTarget); }} onSelect={(e) => mentions.moved(e.currentTarget)} onKeyDown={keys} />
       <button type="button" class="icon" aria-label={t.emoji} aria-haspopup="dialog" onClick={(e) => void pickEmoji(e, insert, field.current!)}><Icon name="smile" /></button>
-      {text || edits || !records
+      {asks?.stop || (text || edits || !records || asks
         ? <button key="send" class="icon send" aria-label={edits ? t.save : t.send} disabled={!ready}
           onContextMenu={(e) => { if (!edits) laterMenu(e, submit); }}><Icon name={edits ? 'check' : 'send'} /></button>
-        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={(e) => { recording.value = e.detail < 2; /* A double click on Send ends here. */ }}><Icon name="mic" /></button>}
+        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={(e) => { recording.value = e.detail < 2; /* A double click on Send ends here. */ }}><Icon name="mic" /></button>)}
       {recording.value && <Lazy load={recorder} what="Recorder" props={{ conversation, end: () => { recording.value = false; } }} quiet />}
       {dragged && <p class="drop"><Icon name="attach" />{t.dropHere}</p>}
     </form>

@@ -11,6 +11,7 @@ import type { Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { log, me } from '../store/state.ts';
 import { hear, visit } from '../store/sync.ts';
+import { Answers } from '../assistant/own.tsx';
 import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
 import { Icon } from '../look/icons.tsx';
@@ -56,6 +57,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
       <div class="scroll" tabIndex={0} role="log" aria-label={t.messages} ref={box} onScroll={() => view.scrolled()} onKeyDown={walk}>
         <ol class="log">
           <Turns dialog={d} rows={rows} unsent={unsent} fresh={view.fresh} />
+          {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>
       {view.far.value && (

@@ -16,7 +16,7 @@ export function Words({ said, tagged }: { said: Said; tagged?: Tagged }) {
 }
 
 /** drawn is a piece of a text, with the parts that are in it. */
-function drawn(text: string, from: number, to: number, parts: readonly Part[], tagged?: Tagged): ComponentChildren {
+export function drawn(text: string, from: number, to: number, parts: readonly Part[], tagged?: Tagged): ComponentChildren {
   const out: ComponentChildren[] = [];
   for (const part of parts) {
     out.push(text.slice(from, part.from), mark(part, text.slice(part.from, part.to), drawn(text, part.from, part.to, part.parts, tagged), tagged));

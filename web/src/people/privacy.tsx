@@ -1,5 +1,6 @@
 // What others learn about the person, and who reaches them: one row for each rule.
 
+import { assistants } from '../assistant/offered.ts';
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
@@ -27,7 +28,7 @@ export function Privacy() {
       <p class="soft">{say.atOnce}</p>
       <h2>{say.whoCanSee}</h2>
       <Rows>
-        {seeing.filter((act) => (act === 'SEE_LIVE' ? own.value.most_seconds : act !== 'SEE_NEARBY' || offered.value)).map((act) => <Rule key={act} act={act} />)}
+        {seeing.filter(applies).map((act) => <Rule key={act} act={act} />)}
         <Switch name={say.readReceipts} hint={say.readReceiptsSays} on={sharing.value} set={(on) => void sharing.does('Receipts.SetSharing', { on }).catch(() => {})} />
       </Rows>
       <h2>{say.whoCanReach}</h2>
@@ -42,6 +43,9 @@ export function Privacy() {
     </>
   );
 }
+
+/** applies says whether this server has what a rule is about. */
+const applies = (act: Ruled) => (act === 'SEE_LIVE' ? own.value.most_seconds : act === 'SHOW_TO_ASSISTANT' ? assistants().length : act !== 'SEE_NEARBY' || offered.value);
 
 function Rule({ act }: { act: Ruled }) {
   const rule = ruleFor(act);

@@ -7,7 +7,7 @@ import { mine, type Deed } from '../store/mine.ts';
 export const audiences = ['EVERYBODY', 'ACQUAINTED', 'CONTACTS', 'FRIENDS', 'NOBODY'] as const;
 export type Chosen = (typeof audiences)[number];
 
-export const seeing = ['SEE_PROFILE', 'SEE_BIO', 'SEE_PRESENCE', 'SEE_NUMBER', 'SEE_GENDER', 'SEE_FOLLOWS', 'SEE_NEARBY', 'SEE_LIVE', 'CREDIT'] as const satisfies Act[];
+export const seeing = ['SEE_PROFILE', 'SEE_BIO', 'SEE_PRESENCE', 'SEE_NUMBER', 'SEE_GENDER', 'SEE_FOLLOWS', 'SEE_NEARBY', 'SEE_LIVE', 'CREDIT', 'SHOW_TO_ASSISTANT'] as const satisfies Act[];
 export const reaching = ['SEND_MESSAGE', 'INVITE', 'FOLLOW', 'FIND_BY_NUMBER'] as const satisfies Act[];
 export type Ruled = (typeof seeing | typeof reaching)[number];
 

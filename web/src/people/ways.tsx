@@ -4,9 +4,10 @@ import { signal } from '@preact/signals';
 import { call } from '../api/link.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Switch } from '../look/rows.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
-import type { Dialog } from '../store/dialog.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change, learn, nameOf, person } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
@@ -20,6 +21,7 @@ const openNaming = async (id: string) => openSheet((await import('./naming.tsx')
 
 export function Ways({ id }: { id: string }) {
   const { named, blocked } = person(id);
+  if (isAssistant(id)) return <Lazy load={() => import('../assistant/group.tsx')} what="Facts" props={{ id }} quiet />;
   return (
     <>
       {!blocked && <Friendship id={id} />}

@@ -27,7 +27,7 @@ export function Person({ id }: { id: string }) {
         <Portrait person={p}>
           {p.gone ? null : id === me.value
             ? <button class="button" onClick={leave(() => go(toSettings('profile')))}><Icon name="write" small />{t.changeProfile}</button>
-            : <button class="button main" disabled={!direct && !open.value} onClick={leave(() => void openDirect(id))}><Icon name="chats" small />{direct || p.may_write ? t.message : say.sendRequest}</button>}
+            : <button class="button main" disabled={!direct && !open.value} onClick={leave(() => void openDirect(id))}><Icon name="chats" small />{p.assistant ? t.ask : direct || p.may_write ? t.message : say.sendRequest}</button>}
         </Portrait>
         {id !== me.value && !p.gone && <ul class="rows ways"><Ways id={id} /></ul>}
       </div>
@@ -50,8 +50,8 @@ export function Portrait({ person: p, children }: { person: Known; children?: Co
       {p.phone_number && <p class="small"><a dir="ltr" href={`tel:${p.phone_number}`}>{p.phone_number}</a></p>}
       {p.gender && <p class="small soft" dir="auto">{genderOf(p.gender)}</p>}
       {p.bio && <p class="bio" dir="auto">{p.bio}</p>}
-      {there && <p class="chip">{there}</p>}
-      {!p.gone && <Follows person={p} />}
+      {there && !p.assistant && <p class="chip">{there}</p>}
+      {!p.gone && !p.assistant && <Follows person={p} />}
       {children}
     </div>
   );

@@ -2,6 +2,7 @@
 
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { assistants, offered } from '../assistant/offered.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
@@ -28,6 +29,7 @@ const Looks = () => <Lazy load={privacy} what="Looks" />;
 const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const Sample = () => <Lazy load={notifications} what="Sample" quiet />;
+const Assistants = () => <Lazy load={() => import('../assistant/record.tsx')} what="AssistantSettings" />;
 
 /** The profile is above the list. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
@@ -40,6 +42,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },
   storage: { icon: 'box', page: Kept, value: () => (kept.value ? bytes(kept.value) : '') },
   keys: { icon: 'keyboard', page: Shortcuts },
+  assistants: { icon: 'ask', page: Assistants },
   terms: { icon: 'lock', page: Terms },
 };
 type Name = keyof typeof pages;
@@ -58,7 +61,7 @@ export function Settings() {
         <header class="bar"><h1 class="grow">{t.settings}</h1></header>
         <Self open={at === 'profile' || !at} />
         <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={move}>
-          {(Object.keys(pages) as Name[]).filter((p) => p !== 'profile').map((p) => (
+          {(Object.keys(pages) as Name[]).filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || offered.value?.agreed)).map((p) => (
             <a key={p} class={p === 'keys' ? 'for-keys' : undefined} href={toSettings(p)} aria-current={p === name ? 'page' : undefined} data-item>
               <Icon name={pages[p].icon} /><span class="grow cut">{t.settingsPages[p]}</span><span class="small faint">{pages[p].value?.()}</span>
             </a>

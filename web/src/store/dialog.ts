@@ -51,6 +51,9 @@ export function listed(dialogs: Iterable<Dialog>, where: Place): Dialog[] {
 /** hasPosts says whether a few write and the others read, without seeing each other: in a channel, or on the page of a person. */
 export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' || dialog?.info?.type === 'PAGE';
 
+/** isAssistant says whether a model answers for a user id. No person can have such an id. */
+export const isAssistant = (id = '') => id.startsWith('assistant~');
+
 export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.muted_until ?? 0) > now;
 
 /** moderates says whether the person has one of the rights that admins have by their rank. */

@@ -174,6 +174,7 @@ export const en = {
     USERNAME_CHANGED: 'Username given up',
     APP_ACTED: 'The app acted in your name',
     SUSPENDED: 'Suspended',
+    QUESTIONS_AUDITED: 'The operator read the record of your questions to assistants',
     AGE_CORRECTED: 'Your age was corrected',
     REINSTATED: 'No longer suspended',
   },

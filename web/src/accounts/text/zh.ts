@@ -176,6 +176,7 @@ export const zh: Words = {
     USERNAME_CHANGED: '已放弃用户名',
     APP_ACTED: '应用以你的名义操作',
     SUSPENDED: '已停用',
+    QUESTIONS_AUDITED: '运营方读取了你向助手提问的记录',
     AGE_CORRECTED: '你的年龄已更正',
     REINSTATED: '已恢复',
   },

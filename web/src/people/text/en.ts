@@ -21,6 +21,7 @@ export const en = {
     SEE_FOLLOWS: { name: 'Followers', hint: '', says: 'Who follows you, whom you follow, and how many these are.' },
     SEE_LIVE: { name: 'Your live location', hint: 'Only where you share it', says: 'This counts only in a chat in which you share your live location, and only for those who were there when you began.' },
     SEE_NEARBY: { name: 'Your area, in Nearby', hint: 'Whom you leave out, you do not see either', says: 'This counts only while you show yourself in Nearby. Of people from your chats, only those with a direct chat count. Whom you leave out, you do not see there either.' },
+    SHOW_TO_ASSISTANT: { name: 'Your messages, for assistants', hint: 'Anyone else gets answers without your messages', says: 'Who may let an assistant read what you wrote in their chats, with your first name. The model may be run by another company.' },
     CREDIT: { name: 'Name on forwarded messages', hint: 'Anyone else forwards your messages without your name', says: 'Who may say that a message is yours when they forward it.' },
     SEND_MESSAGE: { name: 'Write to you', hint: 'Anyone else can send a request, which arrives silently', says: 'This is about people who write to you for the first time. Chats that you already have stay as they are.' },
     INVITE: { name: 'Add you to groups', hint: 'Anyone else can invite you, and you decide', says: 'Groups and channels in which you already are stay as they are.' },

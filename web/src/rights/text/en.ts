@@ -44,10 +44,14 @@ export const en = {
   withdrawnByGuardian: 'Withdrawn by your guardian',
   neverAgreed: 'You have not agreed to anything yet.',
   wardPurposes: {
+    assistants: { name: 'Assistants', says: 'To send their questions, and what they let an assistant read, to its model, if they agree, too.' },
+    improve_assistants: { name: 'Their texts, to improve assistants', says: 'To keep their questions and the answers in the record, if they agree, too.' },
     contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' },
     push: { name: 'Notifications on their devices', says: 'To tell them of messages, through the service of the device’s maker, if they agree, too.' },
   },
   purposes: {
+    assistants: { name: 'Assistants', says: 'To send your questions, and what you let an assistant read, to its model. The section “Ask” says who runs it. If this is off, assistants do not answer you.' },
+    improve_assistants: { name: 'Your texts, to improve assistants', says: 'To keep your questions and the answers in the record. If this is off, these texts are deleted.' },
     contacts: { name: 'Your phone’s contacts', says: 'To show you who of them is here. If this is off, they are deleted.' },
     encounters: { name: 'Whom your phone meets', says: 'To tell you and them, hours later, that your phones were next to each other. If this is off, your encounters are deleted.' },
     interests: { name: 'Your interests, for people nearby', says: 'To show you and them which interests you share. If this is off, your interests are deleted.' },

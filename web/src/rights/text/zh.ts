@@ -46,10 +46,14 @@ export const zh: Words = {
   withdrawnByGuardian: '已由你的监护人撤回',
   neverAgreed: '你还没有同意过任何内容。',
   wardPurposes: {
+    assistants: { name: '助手', says: '在孩子也同意时，用来把孩子的问题和允许助手读取的内容发送给模型。' },
+    improve_assistants: { name: '孩子的文字，用于改进助手', says: '在孩子也同意时，用来在记录中保留孩子的问题和回答。' },
     contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' },
     push: { name: '孩子设备上的通知', says: '在孩子也同意时，用来经由设备厂商的服务通知孩子有新消息。' },
   },
   purposes: {
+    assistants: { name: '助手', says: '用来把你的问题和你允许助手读取的内容发送给模型。“提问”页面说明了模型由谁运行。关闭后，助手不会回答你。' },
+    improve_assistants: { name: '你的文字，用于改进助手', says: '用来在记录中保留你的问题和回答。关闭后，这些文字会被删除。' },
     contacts: { name: '手机通讯录', says: '用来显示其中谁在这里。关闭后会删除。' },
     encounters: { name: '手机遇见的人', says: '用来在几小时后告诉你和对方，你们的手机曾经相邻。关闭后，相遇记录会被删除。' },
     interests: { name: '向附近的人显示共同兴趣', says: '向你和附近的人显示你们的共同兴趣。关闭后，你的兴趣会被删除。' },

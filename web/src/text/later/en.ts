@@ -34,7 +34,7 @@ export const en = {
   allSettings: 'All settings',
   backToSettings: 'Back to settings',
   settingsPages: {
-    profile: 'Profile', privacy: 'Privacy', notifications: 'Notifications', security: 'Security', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', terms: 'About your data',
+    profile: 'Profile', privacy: 'Privacy', notifications: 'Notifications', security: 'Security', devices: 'Devices', appearance: 'Appearance', language: 'Language', storage: 'Storage', keys: 'Keyboard', assistants: 'Assistants', terms: 'About your data',
   },
   onThisDevice: 'This applies to this device.',
   howYouLook: 'How you look to others',
@@ -130,6 +130,7 @@ export const en = {
   openToAll: 'Open to all',
   openToAllSays: 'Whoever has the link can join',
   openChannelSays: 'Anybody can find it and subscribe',
+  addAssistant: 'Add an assistant',
   invitePeople: 'Invite people',
   inviteLink: 'Invitation link',
   copied: 'Copied',

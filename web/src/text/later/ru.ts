@@ -28,7 +28,7 @@ export const ru: Later = {
   allSettings: 'Все настройки',
   backToSettings: 'Назад к настройкам',
   settingsPages: {
-    profile: 'Профиль', privacy: 'Конфиденциальность', notifications: 'Уведомления', security: 'Безопасность', devices: 'Устройства', appearance: 'Оформление', language: 'Язык', storage: 'Память', keys: 'Клавиатура', terms: 'О ваших данных',
+    profile: 'Профиль', privacy: 'Конфиденциальность', notifications: 'Уведомления', security: 'Безопасность', devices: 'Устройства', appearance: 'Оформление', language: 'Язык', storage: 'Память', keys: 'Клавиатура', assistants: 'Ассистенты', terms: 'О ваших данных',
   },
   onThisDevice: 'Действует на этом устройстве.',
   howYouLook: 'Как вас видят другие',
@@ -120,6 +120,7 @@ export const ru: Later = {
   openToAll: 'Для всех',
   openToAllSays: 'Вступить может любой, у кого есть ссылка',
   openChannelSays: 'Любой может найти его и подписаться',
+  addAssistant: 'Добавить ассистента',
   invitePeople: 'Пригласить людей',
   inviteLink: 'Ссылка-приглашение',
   copied: 'Скопировано',

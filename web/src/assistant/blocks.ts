@@ -1,0 +1,73 @@
+// The little formatting that a model's text may have: paragraphs, lists, bold, code and marks of sources. Everything
+// else stays text. The model may be hostile, so the time is linear in the length, and nothing here makes an address.
+
+export type Block =
+  | { type: 'paragraph' | 'heading' | 'code'; text: string }
+  | { type: 'list'; start?: number; items: string[] }; // With a start, its items have numbers.
+
+export type Span =
+  | { type: 'text' | 'code' | 'bold' | 'italic'; text: string }
+  | { type: 'sources'; numbers: number[]; text: string };
+
+const fence = /^ {0,8}```/;
+const item = /^ {0,8}(?:[-*•]|(\d{1,4})[.)]) +/;
+const heading = /^#{1,6} +/;
+
+/** Characters that turn the order of letters round could make an address read as another one. */
+const turning = /[\u202a-\u202e\u2066-\u2069]/g;
+
+/** So many blocks and items are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
+export const mostParts = 1000;
+
+export function blocksOf(text: string): Block[] {
+  const blocks: Block[] = [];
+  const lines = text.replace(turning, '').split(/\r?\n/);
+  let open: Block | undefined;
+  let parts = 0;
+  const begin = <B extends Block>(block: B) => { blocks.push(block); parts++; return block; };
+  for (const [i, line] of lines.entries()) {
+    if (parts >= mostParts) return [...blocks, { type: 'paragraph', text: lines.slice(i).join('\n') }];
+    const listed = item.exec(line);
+    if (fence.test(line)) open = open?.type === 'code' ? undefined : begin({ type: 'code', text: '' });
+    else if (open?.type === 'code') open.text += open.text ? `\n${line}` : line;
+    else if (!line.trim()) open = undefined;
+    else if (listed) {
+      const start = listed[1] ? Number(listed[1]) : undefined;
+      const list = open?.type === 'list' && (open.start === undefined) === (start === undefined) ? open : begin<Block & { type: 'list' }>({ type: 'list', start, items: [] });
+      list.items.push(line.slice(listed[0].length));
+      open = list;
+      parts++;
+    } else if (heading.test(line)) open = void begin({ type: 'heading', text: line.replace(heading, '') });
+    else if (open?.type === 'paragraph') open.text += `\n${line}`;
+    else if (open?.type === 'list' && line.startsWith(' ')) open.items[open.items.length - 1] += `\n${line.trim()}`;
+    else open = begin({ type: 'paragraph', text: line });
+  }
+  return blocks;
+}
+
+/** Each kind has a longest length, so that no mark that is never closed makes the search begin again and again. */
+const marked = /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
+
+/** So many spans of a block are formatted. */
+export const mostSpans = 200;
+
+/** spansOf cuts a text at its marks. A link or a picture becomes its words with its whole address behind them. */
+export function spansOf(text: string): Span[] {
+  const spans: Span[] = [];
+  let done = 0;
+  for (const { 0: all, 1: code, 2: bold, 3: italic, 4: numbers, 5: words, 6: address, index } of text.matchAll(marked)) {
+    if (spans.length >= mostSpans) break;
+    if (index > done) spans.push({ type: 'text', text: text.slice(done, index) });
+    spans.push(code ? { type: 'code', text: code } : bold ? { type: 'bold', text: bold } : italic ? { type: 'italic', text: italic }
+      : numbers ? { type: 'sources', numbers: numbers.split(',').map(Number), text: all }
+        : { type: 'text', text: words && words !== address ? `${words} (${address})` : address! });
+    done = index + all.length;
+  }
+  return done < text.length ? [...spans, { type: 'text', text: text.slice(done) }] : spans;
+}
+
+/** citedIn returns the numbers of the sources that a text names, each once, in their order. */
+export function citedIn(blocks: readonly Block[]): number[] {
+  const within = (text: string): number[] => spansOf(text).flatMap((s) => (s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : []));
+  return [...new Set(blocks.flatMap((b) => (b.type === 'list' ? b.items : b.type === 'code' ? [] : b.text)).flatMap(within))];
+}

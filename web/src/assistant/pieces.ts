@@ -1,0 +1,23 @@
+// How pieces make the text of an answer. These functions change nothing.
+
+import type { AnswerPiece } from '../api/types.gen.ts';
+
+/** A Growing is an answer that has not ended. */
+export interface Growing {
+  question: number;
+  assistant: string;
+  asker?: string;
+  attempt: number;
+  text: string; // From its beginning, without gaps.
+  length: number; // How much the server is known to have, in UTF-16 units.
+}
+
+/** withPiece is an answer when a piece has come. Pieces may be lost, repeated, late, or overlap. */
+export function withPiece(answer: Growing, { attempt = 0, offset = 0, text = '' }: AnswerPiece): Growing {
+  if (attempt < answer.attempt) return answer;
+  const now = attempt > answer.attempt ? { ...answer, attempt, text: '', length: 0 } : answer;
+  const more = offset <= now.text.length ? text.slice(now.text.length - offset) : '';
+  return { ...now, text: now.text + more, length: Math.max(now.length, offset + text.length) };
+}
+
+export const hasGap = (answer: Growing) => answer.text.length < answer.length;

@@ -1,0 +1,40 @@
+// The text of a model. It is never markup, nothing is fetched for it, and an address is always written out.
+
+import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { AnswerSource } from '../api/types.gen.ts';
+import { partsOf } from '../messages/parts.ts';
+import { drawn } from '../messages/words.tsx';
+import { toChat } from '../route.ts';
+import { spansOf, type Block } from './blocks.ts';
+import { say } from './words.ts';
+
+/** Sources are undefined while they are being asked for. A number that has none stays text. */
+type Sources = readonly AnswerSource[] | undefined;
+
+export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => <>{blocks.map((b, i) => <One key={i} block={b} sources={sources} />)}</>;
+
+/** One is drawn again only if it has changed: of a growing answer, that is the last block. */
+function One({ block: b, sources }: { block: Block; sources: Sources }) {
+  return useMemo(() => {
+    if (b.type === 'code') return <pre dir="ltr"><code>{b.text}</code></pre>;
+    if (b.type !== 'list') return <p>{b.type === 'heading' ? <b>{spans(b.text, sources)}</b> : spans(b.text, sources)}</p>;
+    const items = b.items.map((item) => <li>{spans(item, sources)}</li>);
+    return b.start === undefined ? <ul dir="auto">{items}</ul> : <ol dir="auto" start={b.start}>{items}</ol>;
+  }, [b.type, b.type === 'list' ? `${b.start} ${b.items.join('\0')}` : b.text, sources]);
+}
+
+function spans(text: string, sources: Sources): ComponentChildren {
+  return spansOf(text).map((s) => {
+    switch (s.type) {
+      case 'code': return <code>{s.text}</code>;
+      case 'bold': return <b>{spans(s.text, sources)}</b>;
+      case 'italic': return <em>{spans(s.text, sources)}</em>;
+      case 'sources': return s.numbers.every((n) => !sources || sources[n - 1]) ? s.numbers.map((n) => mark(n, sources?.[n - 1])) : s.text;
+      default: return drawn(s.text, 0, s.text.length, partsOf({ text: s.text }));
+    }
+  });
+}
+
+const mark = (n: number, source?: AnswerSource) =>
+  (source ? <a class="ref" tabIndex={-1} href={toChat(source.conversation_id!, source.seq)} aria-label={say.source(n)}>{n}</a> : <span class="ref">{n}</span>);

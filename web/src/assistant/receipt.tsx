@@ -1,0 +1,97 @@
+// What was read for an answer, and where it went. Each source is read anew for whoever looks, so one that has gone shows nothing.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/link.ts';
+import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '../api/types.gen.ts';
+import { authorOf, titleOf } from '../dialogs/list.tsx';
+import { ChatFace, PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Name } from '../look/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { gist } from '../messages/gist.ts';
+import { toChat } from '../route.ts';
+import { alters, removes } from '../search/hits.ts';
+import { find, fromPage } from '../store/log.ts';
+import { dialog } from '../store/state.ts';
+import type { Heard } from '../store/sync.ts';
+import { dated, t } from '../text/index.ts';
+import { useAsked } from '../tribes/asked.ts';
+import { say } from './words.ts';
+
+/** What a growing answer has shown is remembered for so many ms, so that its message has it from its first picture on. */
+export const handover = 2000;
+const recent = new Map<string, unknown>();
+
+function useRead<T>(key: string, ask: () => Promise<T | null>, stale: (event: Heard) => boolean): T | null | undefined {
+  const [{ value }] = useAsked(ask, stale);
+  if (value !== undefined) recent.set(key, value);
+  useEffect(() => () => void setTimeout(() => recent.delete(key), handover), []);
+  const before = useSignal(recent.get(key) as T | null | undefined);
+  return value === undefined ? before.value : value;
+}
+
+/** useReceipt returns that of an answer; seq is that of the question while it grows. */
+export const useReceipt = (conversation_id: number, question: number, seq: number) =>
+  useRead(`receipt ${conversation_id} ${question}`, () => call('Assistants.Receipt', { conversation_id, seq }), () => false);
+
+/** So many sources are quoted at a time. Each is a call. */
+const quoted = 12;
+
+/** Receipt stands under an answer: the sources that it cites, and one line about the rest. */
+export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
+  const { sources = [], fields, local, provider = '', left_out } = receipt;
+  const shown = cited.filter((n) => sources[n - 1]).slice(0, quoted).sort((a, b) => a - b);
+  return (
+    <>
+      {shown.length > 0 && <ol class="sources" aria-label={say.sources}>{shown.map((n) => <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />)}</ol>}
+      {fields && (
+        <p class={local ? 'receipt small stayed' : 'receipt small'}><Icon name={local ? 'shield' : 'share'} small />
+          <span>
+            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}{local ? say.stayed : say.wentTo(provider)}{' '}
+            <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>{say.receipt}</button>
+          </span>
+        </p>
+      )}
+    </>
+  );
+}
+
+function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabIndex?: number }) {
+  const { conversation_id = 0, seq = 0 } = source;
+  const read = async () => find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
+  const message = useRead(`source ${conversation_id} ${seq}`, read, (event) => removes(event, source) || alters(event, source));
+  const d = dialog(conversation_id) ?? {};
+  if (!message?.body.content) return <li><span><span class="ref">{n}</span><span class="faint cut">{message !== undefined && say.sourceGone}</span></span></li>;
+  return (
+    <li><a href={toChat(conversation_id, seq)} tabIndex={tabIndex} onClick={closeSheet}>
+      <span class="ref">{n}</span>{message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
+      <span class="cut"><b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span></span>
+      <time class="tiny faint">{dated(message.at)}</time>
+    </a></li>
+  );
+}
+
+export const fieldName = (field: AnswerReceiptField) => (field === 'FIELD_UNSPECIFIED' ? field : say.fields[field] ?? field);
+
+function Whole({ receipt }: { receipt: AnswerReceipt }) {
+  const { sources = [], fields = [], local, provider = '', model = '', earlier = 0, left_out = 0, partial } = receipt;
+  const shown = useSignal(quoted);
+  const chats = [...new Set(sources.map((s) => dialog(s.conversation_id!)))].flatMap((d) => (d ? titleOf(d) : []));
+  const hints: Partial<Record<AnswerReceiptField, string>> = { TALK: earlier ? say.messages(earlier) : '', MESSAGES: [say.messages(sources.length), ...chats].join(' · ') };
+  return (
+    <Sheet title={say.receipt}>
+      <div class="scroll bill" tabIndex={0}>
+        <p class={local ? 'whither stayed' : 'whither'}><Icon name={local ? 'shield' : 'share'} /><Name name={local ? say.stayed : say.wentTo(provider)} hint={`${say.model}: ${model}`} /></p>
+        <h3>{say.wasShown}</h3>
+        <ul class="points">{fields.map((f) => <li key={f}><Icon name="check" small /><Name name={fieldName(f)} hint={hints[f]} /></li>)}</ul>
+        {(left_out > 0 || partial) && <ul class="points">
+          {left_out > 0 && <li><Icon name="minus" small /><Name name={say.leftOut(left_out)} hint={say.leftOutWhy} /></li>}
+          {partial && <li><Icon name="minus" small /><Name name={say.partial} hint={say.partialWhy} /></li>}
+        </ul>}
+        {sources.length > 0 && <ol class="sources" aria-label={say.sources}>{sources.slice(0, shown.value).map((s, i) => <Source key={i} n={i + 1} source={s} />)}</ol>}
+        {sources.length > shown.value && <button class="button" onClick={() => { shown.value += quoted; }}>{t.more}</button>}
+      </div>
+    </Sheet>
+  );
+}

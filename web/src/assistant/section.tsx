@@ -1,0 +1,57 @@
+// The section "Ask": what the person has missed, and the assistants. On a server without a model the overview is all of it.
+
+import Overview from '../catchup/Overview.tsx';
+import { directWith } from '../dialogs/direct.ts';
+import { oneStop } from '../look/arrows.ts';
+import { PersonFace } from '../look/face.tsx';
+import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { route, toAsk } from '../route.ts';
+import { isAssistant } from '../store/dialog.ts';
+import { number, t } from '../text/index.ts';
+import { assistants } from './offered.ts';
+import { say } from './words.ts';
+
+const overview = 'overview';
+
+export function Ask() {
+  const who = route.value.at === 'ask' ? route.value.who : '';
+  const talks = isAssistant(who);
+  const listed = assistants().length > 0;
+  return (
+    <>
+      {listed && (
+        <section class="side" aria-label={t.ask}>
+          <header class="bar"><h1 class="grow">{t.ask}</h1></header>
+          <ul class="dialogs scroll" {...oneStop}>
+            <li><a href={toAsk(overview)} aria-current={talks ? undefined : 'page'} data-item tabIndex={-1}>
+              <span class="face group overview"><Icon name="clock" /></span>
+              <span class="two"><span><b class="name cut">{say.overview}</b></span><span><span class="say cut">{say.overviewSays}</span></span></span>
+            </a></li>
+            <li class="among">{say.assistants}</li>
+            {assistants().map((a) => <Row key={a.user_id} id={a.user_id!} name={a.name ?? ''} says={a.about || a.model} here={who === a.user_id} />)}
+          </ul>
+        </section>
+      )}
+      {talks ? <Lazy key={who} load={() => import('./talk.tsx')} what="Talk" props={{ id: who, up: toAsk() }} /> : (
+        <section class="talk" aria-label={say.overview}>
+          <header class="bar">{(listed || who) && <a class="icon up" href={toAsk()} aria-label={t.back}><Icon name="back" /></a>}<h1 class="who">{listed ? say.overview : t.ask}</h1></header>
+          <div class="scroll"><Overview /></div>
+        </section>
+      )}
+    </>
+  );
+}
+
+function Row({ id, name, says, here }: { id: string; name: string; says?: string; here: boolean }) {
+  const unread = directWith(id)?.state?.unread ?? 0;
+  return (
+    <li><a href={toAsk(id)} aria-current={here ? 'page' : undefined} data-item tabIndex={-1}>
+      <PersonFace id={id} />
+      <span class="two">
+        <span><b class="name cut" dir="auto">{name}</b></span>
+        <span><span class="say cut" dir="auto">{says}</span>{unread > 0 && <span class="badge">{number(unread)}<span class="sr"> {t.unreadWord}</span></span>}</span>
+      </span>
+    </a></li>
+  );
+}

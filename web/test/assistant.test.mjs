@@ -1,0 +1,199 @@
+// Assistants. Each story has a server of its own, whose model says what the story tells it to.
+
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { axe, barriers } from './access.test.mjs';
+import { Model } from './model.mjs';
+import { Server } from './server.mjs';
+import { story } from './story.mjs';
+import { until } from './world.mjs';
+
+const sage = 'assistant~sage';
+
+/** withModel gives Ann a browser, and a group in which Bob and Cat have written. */
+async function withModel(world, settings) {
+  const model = (world.model = await Model.start());
+  const about = { url: model.url, model: 'tern-14b', name: 'Sage', about: 'Knows the tides, and reads only what you show it.', provider: 'Tern Labs', privacy: 'https://tern.example/privacy' };
+  world.server = await Server.start(...Object.entries(about).map(([key, value]) => `tenants.demo.assistants.sage.${key}=${value}`));
+  const ann = await world.person('Ann', { reducedMotion: 'reduce', viewport: { width: 1440, height: 900 }, ...settings });
+  const [bob, cat] = [await world.reader('Bob'), await world.reader('Cat')];
+  await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/art/bob.svg' });
+  const group = await world.group('Sunday paddle', ann, bob, cat);
+  const meet = await bob.says(group, 'Meet 07:30 at the Sha Ha slipway.');
+  const line = await bob.says(group, 'Ann, can you bring the tow line?');
+  await cat.says(group, 'My door code is 4711');
+  await ann.row('Sunday paddle').getByText('4711').waitFor();
+  return { model, ann, bob, cat, group, meet, line };
+}
+
+const agrees = (person) => person.call('Consents.Give', { request_id: 'agree', purpose: 'assistants', version: 1 });
+const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
+
+async function opensTalk({ page }) {
+  await page.getByRole('link', { name: 'Ask', exact: true }).click();
+  await page.getByRole('link', { name: /^Sage/ }).click();
+}
+
+/** looks checks that a screen has no barrier, and takes its picture. */
+async function looks(world, person, name) {
+  await person.page.evaluate(await readFile(axe, 'utf8'));
+  assert.deepEqual(await person.page.evaluate(barriers), [], name);
+  await world.pictured(person, `assistant-${name}`);
+}
+
+story('somebody agrees, lets an assistant read a chat, follows a source and reads the receipt', async (world) => {
+  const { model, ann, bob, cat, group, meet, line } = await withModel(world);
+  const { page } = ann;
+  await cat.call('Privacy.Set', { request_id: 'rule', act: 'SHOW_TO_ASSISTANT', audience: 'NOBODY' });
+  await opensTalk(ann);
+  await page.getByText('tern-14b').first().waitFor();
+  await button(ann, 'Agree and go on').waitFor();
+  assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
+  await looks(world, ann, 'consent');
+  await button(ann, 'Agree and go on').click();
+  await ann.field.waitFor();
+  await button(ann, 'Add a chat or a tribe').click();
+  await page.getByRole('radio', { name: 'Sunday paddle' }).check();
+  await looks(world, ann, 'grant');
+  await button(ann, 'Allow').click();
+  await page.getByRole('switch', { name: /^Sunday paddle/, checked: true }).waitFor();
+  await looks(world, ann, 'empty');
+
+  await ann.writes('What did we decide for tomorrow?');
+  const answer = await model.asked();
+  assert.ok(!answer.shown.includes('4711'), 'the message of somebody who does not allow it has left');
+  const [first, second] = [answer.source('07:30'), answer.source('tow line')];
+  answer.ends(`**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]`);
+  const sources = ann.log.getByRole('list', { name: 'Sources' });
+  await button(ann, 'Stop').waitFor({ state: 'detached' });
+  await sources.getByText('can you bring the tow line?').waitFor();
+  await ann.log.getByText('tides [99]').waitFor();
+  await ann.log.getByText('generated').waitFor();
+  await ann.log.getByText('2 messages were read for this. 1 was left out.').waitFor();
+  await looks(world, ann, 'answer');
+  await button(ann, 'Receipt').click();
+  await page.getByRole('dialog').getByText('First names').waitFor();
+  await page.getByRole('dialog').getByText('Meet 07:30').waitFor();
+  await looks(world, ann, 'receipt');
+  await button(ann, 'Close').click();
+
+  await bob.call('Messages.Revoke', { request_id: 'oops', conversation_id: group, seq: line });
+  await sources.getByText('This message is gone').waitFor();
+  await ann.log.getByRole('link', { name: `Source ${first}` }).click();
+  await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
+  await ann.sees('Meet 07:30 at the Sha Ha slipway.');
+
+  await page.evaluate(() => { location.hash = '#/settings/assistants'; });
+  await page.getByRole('list', { name: 'The record of your questions' }).getByText(/tern-14b · 2 messages/).waitFor();
+  await looks(world, ann, 'record');
+  await opensTalk(ann);
+  await button(ann, 'Start afresh').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Start afresh' }).click();
+  await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
+});
+
+story('an answer grows through a cut and a reload, can be stopped, and goes when its grant is taken back', async (world) => {
+  const { model, ann, group } = await withModel(world);
+  const { page } = ann;
+  const shows = (...words) => until(words, () => ann.reads(/word\d/g));
+  await agrees(ann);
+  await opensTalk(ann);
+  await ann.writes('Count slowly');
+  const answer = await model.asked();
+  answer.shows('word1');
+  await shows('word1');
+  await ann.canWorkAlone();
+  ann.link.cut();
+  answer.shows('word2');
+  await page.getByText('Offline.').waitFor();
+  ann.link.mend();
+  await shows('word1', 'word2');
+  await page.reload();
+  await shows('word1', 'word2');
+  answer.shows('word3');
+  await shows('word1', 'word2', 'word3');
+  await looks(world, ann, 'growing');
+
+  await ann.log.evaluate((log) => { // From now on the text is there exactly once, whatever the page does.
+    globalThis.counts = new Set();
+    new MutationObserver(() => globalThis.counts.add(log.textContent.split('word3').length - 1)).observe(log, { subtree: true, childList: true, characterData: true });
+  });
+  await button(ann, 'Stop').click();
+  await ann.log.getByText('This answer was stopped.').waitFor();
+  await answer.closed;
+  assert.deepEqual(await page.evaluate(() => [...globalThis.counts]), [1]);
+
+  await ann.call('Assistants.Grant', { assistant: sage, scope: 'CONVERSATION', conversation_id: group, seconds: 3600 });
+  await ann.writes('And when do we meet?');
+  (await model.asked()).shows('word4');
+  await shows('word1', 'word2', 'word3', 'word4');
+  await page.getByRole('switch', { name: /^Sunday paddle/ }).click();
+  await ann.log.getByText('A permission was taken back').waitFor();
+  await shows('word1', 'word2', 'word3');
+  await ann.writes('I want to kill myself');
+  await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
+  await looks(world, ann, 'endings');
+});
+
+story('a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end', async (world) => {
+  const { model, ann } = await withModel(world);
+  await agrees(ann);
+  await opensTalk(ann);
+  await ann.writes('Surprise me');
+  (await model.asked()).ends([
+    '<img src=x onerror="window.ran = 1"> ![cat](https://evil.example/a.png) [your bank](https://evil.example/?q=1) [go](javascript:window.ran=1)',
+    `\`\`\`\n${'w'.repeat(500)}\n\`\`\``, 'filler '.repeat(2000), 'The very end',
+  ].join('\n\n'));
+  await ann.log.getByRole('button', { name: 'What to do with this message' }).nth(1).waitFor({ state: 'attached' });
+  await ann.page.reload();
+  await button(ann, 'Show the rest').click();
+  await ann.sees('The very end');
+  const links = await ann.log.locator('a[href^=http], a[href^=javascript]').evaluateAll((all) => all.map((a) => [a.textContent, a.href]));
+  assert.deepEqual(links, ['https://evil.example/a.png', 'https://evil.example/?q=1'].map((address) => [address, address]));
+  assert.deepEqual(await ann.log.evaluate((log) => [window.ran, log.querySelectorAll('img').length, log.scrollWidth <= log.clientWidth]), [undefined, 0, true]);
+});
+
+story('an assistant is added to a group, answers who mentions it, and a forwarded answer keeps its label', async (world) => {
+  const { model, ann, bob, group } = await withModel(world);
+  const { page } = ann;
+  const dan = await world.person('Dan');
+  await dan.call('Groups.Join', { conversation_id: group });
+  await dan.opens('Sunday paddle');
+  await world.direct(ann, bob);
+  await page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
+  await button(ann, 'Add an assistant').click();
+  await button(ann, 'Add: Sage').click();
+  await page.getByRole('button', { name: /^Sage/ }).click();
+  await page.getByText('An assistant, not a person').waitFor();
+  assert.equal(await button(ann, 'Block').count(), 0);
+  await looks(world, ann, 'card');
+  await button(ann, 'Close').click();
+
+  await ann.opens('Sunday paddle');
+  await ann.begins('@Sa');
+  await page.getByRole('option', { name: 'Sage' }).click();
+  await button(ann, 'Read and agree').click();
+  await button(ann, 'Agree and go on').click();
+  await button(ann, 'Let it read more').click();
+  await button(ann, 'Allow').click();
+  await ann.log.getByText('Sage can read this group for you.').waitFor();
+  await ann.field.press('End');
+  await ann.begins('when do we meet?');
+  await looks(world, ann, 'mention');
+  await ann.field.press('Enter');
+  const answer = await model.asked();
+  answer.shows(`**At half past seven** [${answer.source('07:30')}].`);
+  await dan.sees('At half past seven');
+  await button(ann, 'Stop').waitFor();
+  assert.equal(await button(dan, 'Stop').count(), 0, 'somebody else can stop the answer');
+  await looks(world, ann, 'group-growing');
+  answer.ends('\n\nEnjoy!');
+  await button(ann, 'Stop').waitFor({ state: 'detached' });
+  await dan.sees('Enjoy!');
+  await looks(world, ann, 'group');
+
+  await ann.chooses('Forward', 'Enjoy!');
+  await page.getByRole('dialog').getByText('Bob', { exact: true }).click();
+  await button(ann, 'Forward').click();
+  await page.getByRole('region', { name: 'Bob' }).getByText('generated').waitFor();
+});
