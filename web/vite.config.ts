@@ -22,6 +22,8 @@ export default defineConfig({
       input: { main: 'index.html', worker: 'src/worker.ts' },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
+        // The first load lists nearly all files, so their names are short. Go embeds none that begins with _, and the worker knows the grid by its name.
+        chunkFileNames: (chunk) => (/^(first|h3-js)/.test(chunk.name) ? 'assets/[name]-[hash].js' : 'assets/k[hash:7].js'),
         // What every visit needs is one file, which compresses better than thirty.
         codeSplitting: { groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/(worker|push\/notify)\.ts$/.test(id) }] },
       },
