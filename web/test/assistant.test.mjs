@@ -13,8 +13,8 @@ const sage = 'assistant~sage';
 /** withModel gives Ann a browser, and a group in which Bob and Cat have written. */
 async function withModel(world, settings) {
   const model = (world.model = await Model.start());
-  const about = { url: model.url, model: 'tern-14b', name: 'Sage', about: 'Knows the tides, and reads only what you show it.', provider: 'Tern Labs', privacy: 'https://tern.example/privacy' };
-  world.server = await Server.start(...Object.entries(about).map(([key, value]) => `tenants.demo.assistants.sage.${key}=${value}`));
+  const about = { url: model.url, model: 'tern-14b', name: 'Sage', about: 'Knows the tides, and reads only what you show it.', relayed: true, provider: 'Tern Labs', privacy: 'https://tern.example/privacy' };
+  world.server = await Server.start(...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`));
   const ann = await world.person('Ann', { reducedMotion: 'reduce', viewport: { width: 1440, height: 900 }, ...settings });
   const [bob, cat] = [await world.reader('Bob'), await world.reader('Cat')];
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/art/bob.svg' });
