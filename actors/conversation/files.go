@@ -101,6 +101,19 @@ func RequireFetcher(v entity.Viewer) (*pb.Member, error) {
 	return me, err
 }
 
+// Fetched returns a message whose files the caller may fetch. Of a post they need not be a member, and me is nil.
+func Fetched(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
+	if HasPosts(v) {
+		if _, post, err := Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
+			return nil, post, nil
+		}
+	}
+	if me, err = RequireFetcher(v); err == nil {
+		_, message, err = Message(v, seq)
+	}
+	return me, message, err
+}
+
 // A slot is a place for a file in a content.
 type slot struct {
 	media *pb.Media

@@ -48,6 +48,7 @@ import (
 	"kith/actors/feature/signin"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
+	"kith/actors/feature/translations"
 	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
 	"kith/actors/feature/webhooks"
@@ -95,6 +96,7 @@ var All = []entity.Feature{
 	friends.Feature,
 	typing.Feature,
 	rooms.Feature,
+	translations.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,

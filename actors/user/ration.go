@@ -24,10 +24,13 @@ func (r Ration) Left(now time.Time, until int64) int {
 }
 
 // Use returns the time for the row after one more use.
-func (r Ration) Use(now time.Time, until int64) int64 {
+func (r Ration) Use(now time.Time, until int64) int64 { return r.UseMany(now, until, 1) }
+
+// UseMany is Use for n uses. A negative n gives them back.
+func (r Ration) UseMany(now time.Time, until int64, n int) int64 {
 	latest := now.Add(mostOwed).UnixMilli()
 	if until < now.UnixMilli() || until > latest {
 		until = now.UnixMilli()
 	}
-	return min(until+day.Milliseconds()/int64(r), latest)
+	return min(until+day.Milliseconds()*int64(n)/int64(r), latest)
 }

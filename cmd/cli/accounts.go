@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -53,7 +54,10 @@ func (n *node) openDesk() error {
 	n.desk = signin.New(signin.Deps{
 		Registry: n.host.Registry, Node: n.host, Secret: n.db.Secret(), Steady: steady, Post: n.outbound.Post, Mailbox: n.config.Mailbox, Log: n.log,
 	})
-	return n.setAccounts(n.config)
+	if err := n.setAccounts(n.config); err != nil {
+		return fmt.Errorf("sign-in: %w", err)
+	}
+	return nil
 }
 
 // setAccounts gives the Desk the settings and the keys of the tenants that have had accounts since the
@@ -69,6 +73,7 @@ func (n *node) setAccounts(config Config) error {
 		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
 		if errs = append(errs, err, unread); err == nil && unread == nil {
 			n.desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.signInURL})
+			n.inForce.change(name, func(is *Tenant) { is.SignIn = t.SignIn })
 		}
 	}
 	return errors.Join(errs...)

@@ -21,9 +21,11 @@ import (
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
+	"kith/gateway/processors"
 	"kith/gateway/push"
 	"kith/gateway/review"
 	"kith/gateway/signin"
+	"kith/gateway/translate"
 )
 
 const (
@@ -205,6 +207,13 @@ type Tenant struct {
 	RunBy string `koanf:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `koanf:"webhook"`
+	// Translator translates messages for people who turn that on. Default: none.
+	Translator translate.Translator `koanf:"translator"`
+	// Transcriber writes down voice messages for people who turn that on. Default: none.
+	Transcriber translate.Transcriber `koanf:"transcriber"`
+	// Processors has the names and the privacy policies of those who get data, by their ids in the
+	// register. Who is in the register follows from the other settings.
+	Processors map[string]processors.Label `koanf:"processors"`
 	// Scanner looks at each file before others can fetch it. Default: none.
 	Scanner files.Scanner `koanf:"scanner"`
 	// Push has the providers of notifications. Default: Web Push only, which needs no settings.

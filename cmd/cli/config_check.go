@@ -156,6 +156,7 @@ func (c Config) checkTenants(k *checker) {
 		}
 		k.lines(key+".policy: ", t.Policy.Validate())
 		t.checkAccounts(k, key)
+		c.checkProcessors(k, name)
 		k.lines(key+".webhook.", t.Webhook.Validate())
 		k.lines(key+".scanner.", t.Scanner.Validate())
 		k.lines(key+".push.", t.Push.Validate())

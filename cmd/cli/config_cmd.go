@@ -191,6 +191,9 @@ func (c Config) readFiles() error {
 		if err := c.Tenants[name].Push.CheckFiles(); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.push.%w", name, err))
 		}
+		if err := c.translating(name).CheckFiles(); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.%w", name, err))
+		}
 		if _, err := signin.ReadNetworkMaps(c.Tenants[name].SignIn.NetworkMaps); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.sign_in.network_maps: %w", name, err))
 		}

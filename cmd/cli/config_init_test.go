@@ -24,7 +24,7 @@ var rewrite = flag.Bool("rewrite", false, "write config_init.toml from the comme
 // declared.
 var configSources = []string{
 	"config.go", "../../gateway/certs/config.go", "../../gateway/files/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go",
-	"../../gateway/signin/config.go", "../../storage/objects/s3.go",
+	"../../gateway/signin/config.go", "../../gateway/translate/config.go", "../../storage/objects/s3.go",
 }
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
@@ -189,7 +189,7 @@ func normal(c Config) Config {
 	}
 	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies)
 	for name, t := range c.Tenants {
-		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries)
+		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
 		c.Tenants[name] = t
 	}
 	return c

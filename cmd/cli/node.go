@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"kith/actors/entity"
+	"kith/actors/feature/translations"
 	"kith/actors/host"
 	"kith/gateway/assist"
 	"kith/gateway/auth"
@@ -36,6 +37,7 @@ import (
 	"kith/gateway/session"
 	"kith/gateway/signin"
 	"kith/gateway/socket"
+	"kith/gateway/translate"
 	"kith/gateway/wire"
 	"kith/policies"
 	"kith/storage"
@@ -88,6 +90,9 @@ type node struct {
 	reloadFailed atomic.Bool
 	personal     sync.Map // has the names of the tenants whose user ids say who people are
 
+	translations *translate.Desk
+	inForce      inForce
+
 	keyFiles map[string]string // the last keyFileStates; only used by reloads
 }
 
@@ -99,7 +104,7 @@ func newNode(config Config, log *slog.Logger, clockRight bool) (n *node, err err
 	n = &node{
 		config: config, log: log, logged: logged, metrics: prometheus.NewRegistry(),
 		draining: make(chan struct{}), failed: make(chan error, 8),
-		reread: func() (Config, error) { return config, nil }, latest: config,
+		reread: func() (Config, error) { return config, nil }, latest: config, inForce: inForce{config: config},
 	}
 	n.pause = n.linger
 	n.hangups.listen()             // First, because until then the signal would end the process.
@@ -235,13 +240,14 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if n.config.Web {
 		page = web.Files()
 	}
-	if err := n.openDesk(); err != nil {
-		return fmt.Errorf("sign-in: %w", err)
+	if err := errors.Join(n.openDesk(), n.openTranslations()); err != nil {
+		return err
 	}
 	n.door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: backend{n.host, n.depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
 		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot, Sites: n.sites,
+		Desks: map[string]httpapi.Desk{"Translations": n.translations, "Processors": registrar{n}}, Register: n.register,
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)
@@ -436,6 +442,7 @@ func (n *node) stop(ctx context.Context) error {
 	doors, cancel := context.WithTimeout(ctx, n.config.ShutdownTimeout-min(keptForEnd, n.config.ShutdownTimeout/2))
 	defer cancel()
 	n.depot.Stop()
+	n.translations.Stop()
 	sockets := make(chan error, 1)
 	go func() { sockets <- n.socket.Drain(doors) }()
 	closed := errors.Join(n.door.Shutdown(doors), <-sockets)
@@ -493,6 +500,7 @@ func (l Listen) listeners() []socket.Listener {
 // that connections of clients can never use these.
 func (c Config) otherFiles() (n int) {
 	for name, t := range c.Tenants {
+		n += c.translating(name).Connections()
 		if c.hasAccounts(name) {
 			n += t.SignIn.Connections()
 		}
@@ -518,6 +526,8 @@ func (c Config) policies() (map[string]*entity.Policy, map[string]outbound.Webho
 		}
 		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
 		t.Policy.Push, t.Policy.Assistants = t.Push.Offer(), c.assistantsOf(name)
+		translations.Translates.Set(&t.Policy, t.Translator.URL != "")
+		translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
 		all[name], hooks[name] = &t.Policy, t.Webhook
 	}
 	return all, hooks, nil

@@ -214,7 +214,11 @@ func (n *node) reloadWebhooks(config Config) {
 		if hook.Check != n.config.Tenants[name].Webhook.Check {
 			continue
 		}
-		switch changed, err := n.outbound.Change(name, hook); {
+		changed, err := n.outbound.Change(name, hook)
+		if err == nil {
+			n.inForce.change(name, func(is *Tenant) { is.Webhook, is.Processors = hook, config.Tenants[name].Processors })
+		}
+		switch {
 		case err != nil:
 			n.notReloaded("the webhook of a tenant was not changed because of an error", "tenant", name, "error", err)
 		case changed && !hook.Set():
@@ -267,7 +271,7 @@ func reloadable(old, new Config, key []string) bool {
 	}
 	was, is := old.Tenants[key[1]], new.Tenants[key[1]]
 	switch key[2] {
-	case "keys", "audience", "sign_in":
+	case "keys", "audience", "sign_in", "processors":
 		return true
 	case "webhook":
 		return was.Webhook.Check == is.Webhook.Check

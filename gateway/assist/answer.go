@@ -11,6 +11,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/models"
+	"kith/gateway/processors"
 	"kith/gateway/review"
 )
 
@@ -154,6 +155,9 @@ func isRefusal(err error) bool {
 func (a *answer) prepare(ctx context.Context, talk *pb.TalkResponse, admitted *pb.AdmitQuestionResponse) (models.Request, error) {
 	p := newPrompt(a.w, a.assistant, a.asker)
 	if err := p.gather(ctx, a.in.ID, a.begun.InGroup, talk, admitted.Grants); err != nil {
+		return models.Request{}, err
+	}
+	if err := processors.Assistant(a.assistant.Item.Scopes).Admit(p.receipt.Fields); err != nil {
 		return models.Request{}, err
 	}
 	request := p.request(talk, admitted.Strict)

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/processors"
 )
 
 const (
@@ -72,6 +73,9 @@ func (d *Depot) scan(e entity.Entry) error {
 
 // verdict returns nil if the scanner does not know yet.
 func (d *Depot) verdict(s *scanner, req scanRequest) (refused *bool, err error) {
+	if err := processors.Scanner.Admit(req.Data); err != nil {
+		return nil, err
+	}
 	body, err := json.Marshal(req)
 	if err != nil {
 		return nil, err

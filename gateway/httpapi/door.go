@@ -19,13 +19,14 @@ import (
 	"kith/actors/entity"
 	"kith/gateway/files"
 	"kith/gateway/limit"
+	"kith/gateway/processors"
 )
 
-// Deps are the dependencies of a Door. All of them but the last five are required.
+// Deps are the dependencies of a Door. All of them but those from Page on are required.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter Submitter
-	Desk      Desk
+	Desk      Desk                                    // for the services that are not in Desks
 	Tenant    func(name string) (entity.Tenant, bool) // for server keys
 	Tokens    Verifier                                // cached: it is called for every request
 	Policy    func(entity.Tenant) *entity.Policy      // nil for a tenant that is not served
@@ -39,6 +40,9 @@ type Deps struct {
 	Docs      Docs          // nil: there is no documentation
 	Depot     *files.Depot  // nil: there are no files
 	Sites     func() []Site // nil: public tribes have no pages
+
+	Desks    map[string]Desk                         // by the name of the service that each answers
+	Register func(entity.Tenant) processors.Register // for its page, which needs Sites; nil: there is none
 }
 
 // A Door is the HTTP server of the API.
@@ -47,6 +51,7 @@ type Door struct {
 	registry  *entity.Registry
 	submitter Submitter
 	desk      Desk
+	desks     map[string]Desk
 	tenant    func(name string) (entity.Tenant, bool)
 	tokens    Verifier
 	policy    func(entity.Tenant) *entity.Policy
@@ -78,7 +83,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	d := &Door{
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
-		docs: deps.Docs, desk: deps.Desk, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
+		docs: deps.Docs, desk: deps.Desk, desks: deps.Desks, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
 		requests: deps.Requests, registrations: limit.NewRecent[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if d.connect == nil {
@@ -107,6 +112,9 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	}
 	if deps.Sites != nil {
 		d.addShowcase(deps.Sites, deps.Page != nil)
+	}
+	if deps.Register != nil {
+		d.addRegister(deps.Sites, deps.Register)
 	}
 	if deps.Page != nil {
 		if err := d.addFiles(deps.Page); err != nil {

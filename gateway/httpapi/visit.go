@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
 
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
@@ -27,7 +28,7 @@ type Visit struct {
 	SetCookie *http.Cookie // for the response, also if it is an error
 }
 
-// visit passes a request to the Desk.
+// visit passes a request to the Desk of its service.
 func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 	if err := x.route.method.Admits(x.caller); err != nil {
 		return nil, refusal(err)
@@ -36,7 +37,12 @@ func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 		return d.link(x, file)
 	}
 	v := &Visit{Caller: x.caller, From: d.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
-	reply, err := d.desk.Answer(v, req)
+	service, _, _ := strings.Cut(x.route.method.Name, ".")
+	desk, own := d.desks[service]
+	if !own {
+		desk = d.desk
+	}
+	reply, err := desk.Answer(v, req)
 	if v.SetCookie != nil {
 		x.ctx.Response.Header.Set(fasthttp.HeaderSetCookie, v.SetCookie.String())
 	}

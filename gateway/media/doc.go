@@ -14,5 +14,5 @@
 //
 // Cleaning protects people from what their devices add. It does not stop a sender who wants to
 // hide something in the pixels, in the compressed data or in a colour profile. Documents, WebM,
-// Ogg, MP3, WAV and FLAC keep their tags.
+// Ogg, MP3, WAV and FLAC keep their tags. SpeechOf leaves those out of a recording that goes to another server.
 package media

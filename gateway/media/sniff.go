@@ -157,15 +157,20 @@ func varint(b []byte) (value uint64, length int) {
 
 // isMP3 looks for two frames in a row, because the header of one has only 11 fixed bits.
 func isMP3(f io.ReaderAt, size int64, head []byte) bool {
-	var at int64
+	at := id3Bytes(head)
+	length := mp3FrameBytes(readUpTo(f, at, size, 4))
+	return length > 0 && mp3FrameBytes(readUpTo(f, at+length, size, 4)) > 0
+}
+
+// id3Bytes returns the length of the tag at the beginning of an MP3.
+func id3Bytes(head []byte) (at int64) {
 	if hasAt(head, 0, "ID3") && len(head) >= 10 {
 		at = 10 + int64(head[6])<<21 + int64(head[7])<<14 + int64(head[8])<<7 + int64(head[9])
 		if head[5]&0x10 != 0 {
 			at += 10 // The tag has a footer.
 		}
 	}
-	length := mp3FrameBytes(readUpTo(f, at, size, 4))
-	return length > 0 && mp3FrameBytes(readUpTo(f, at+length, size, 4)) > 0
+	return at
 }
 
 // mp3FrameBytes returns the length of the frame of layer III with this header, or 0.
@@ -177,10 +182,14 @@ func mp3FrameBytes(h []byte) int64 {
 	if version == 1 || bitrate == 0 || bitrate == 15 || rate == 3 {
 		return 0
 	}
-	hertz := [3]int64{44100, 48000, 32000}[rate] / [4]int64{4, 0, 2, 1}[version]
 	perFrame := 72 * [15]int64{0, 8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160}[bitrate]
 	if version == 3 {
 		perFrame = 144 * [15]int64{0, 32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320}[bitrate]
 	}
-	return 1000*perFrame/hertz + int64(h[2]>>1&1)
+	return 1000*perFrame/mp3Hertz(h) + int64(h[2]>>1&1)
+}
+
+// mp3Hertz returns the rate of samples in a valid header.
+func mp3Hertz(h []byte) int64 {
+	return [3]int64{44100, 48000, 32000}[h[2]>>2&3] / [4]int64{4, 0, 2, 1}[h[1]>>3&3]
 }

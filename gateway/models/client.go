@@ -137,7 +137,11 @@ func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // post sends a request once, and returns the response if its status is 200.
 func (c *Client) post(ctx context.Context, path, contentType string, body io.Reader, size int) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+path, body)
+	return c.send(ctx, http.MethodPost, path, contentType, body, size)
+}
+
+func (c *Client) send(ctx context.Context, method, path, contentType string, body io.Reader, size int) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
 		return nil, &Failure{reason: "its URL cannot be used"} // The original error would contain the URL.
 	}
@@ -185,7 +189,7 @@ func decode(ctx context.Context, body io.Reader, most int, into any) error {
 	case len(text) > most:
 		return malformed("is too large")
 	case json.Unmarshal(text, into) != nil:
-		return malformed("is not the JSON of the OpenAI API")
+		return malformed("is not the JSON of its API")
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/processors"
 	"kith/gateway/wire"
 )
 
@@ -164,7 +165,11 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 	if err != nil {
 		return nil, fmt.Errorf("encode the event: %w", err)
 	}
-	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), data{tenant, conversation, shown.UserId, shown.HiddenFrom, event}})
+	leaves := data{tenant, conversation, shown.UserId, shown.HiddenFrom, event}
+	if err := processors.Webhook.Admit(leaves); err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), leaves})
 	if err != nil {
 		return nil, fmt.Errorf("encode the delivery: %w", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/processors"
 	"kith/gateway/wire"
 )
 
@@ -112,7 +113,11 @@ func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time)
 	if err != nil {
 		return nil, unread, fmt.Errorf("encode the message: %w", err)
 	}
-	body, err := json.Marshal(draft{"message.check", now.UTC(), draftData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, content}})
+	leaves := draftData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, content}
+	if err := processors.Checker.Admit(leaves); err != nil {
+		return nil, unread, err
+	}
+	body, err := json.Marshal(draft{"message.check", now.UTC(), leaves})
 	if err != nil {
 		return nil, unread, fmt.Errorf("encode the check: %w", err)
 	}

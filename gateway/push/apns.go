@@ -13,6 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"kith/gateway/keyfile"
+	"kith/gateway/processors"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *apns) send(ctx context.Context, p *parcel) answer {
 		return failure
 	}
 	body, err := compact(map[string]any{"aps": aps(p), "kith": json.RawMessage(p.text)})
-	if err != nil {
+	if err = errors.Join(err, processors.Push.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}
 	priority := "5"

@@ -13,6 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"kith/gateway/keyfile"
+	"kith/gateway/processors"
 )
 
 const (
@@ -76,7 +77,7 @@ func (f *fcm) send(ctx context.Context, p *parcel) answer {
 	body, err := compact(map[string]any{"message": map[string]any{
 		"token": p.Address.Token, "data": map[string]string{"kith": string(p.text)}, "android": android,
 	}})
-	if err != nil {
+	if err = errors.Join(err, processors.Push.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}
 	a := f.net.post(ctx, true, f.url+"/v1/projects/"+url.PathEscape(f.account.Project)+"/messages:send",

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"kith/gateway/outbound"
+	"kith/gateway/processors"
 )
 
 // webhook sends to a server of the tenant, in the format of Standard Webhooks. It answers 410 for a token that is dead.
@@ -19,10 +21,11 @@ type webhook struct {
 
 func (w *webhook) send(ctx context.Context, p *parcel) answer {
 	now := w.net.now()
-	body, err := json.Marshal(map[string]any{"type": "push." + p.Notification.Type, "timestamp": now.UTC().Truncate(time.Millisecond), "data": map[string]any{
+	data := map[string]any{
 		"tenant": p.tenant, "user_id": p.errand.user, "device_id": p.errand.device, "token": p.Address.Token, "notification": json.RawMessage(p.text),
-	}})
-	if err != nil {
+	}
+	body, err := json.Marshal(map[string]any{"type": "push." + p.Notification.Type, "timestamp": now.UTC().Truncate(time.Millisecond), "data": data})
+	if err = cmp.Or(err, processors.PushWebhook.Admit(data), processors.PushWebhook.Admit(p.Notification)); err != nil {
 		return failed(err)
 	}
 	header := http.Header{"Content-Type": {"application/json"}}

@@ -15,6 +15,7 @@ import (
 
 	"kith/gateway/models"
 	"kith/gateway/outbound"
+	"kith/gateway/processors"
 )
 
 const (
@@ -166,7 +167,7 @@ func (w *webhook) judge(ctx context.Context, q inquiry) (Verdict, error) {
 func (w *webhook) post(ctx context.Context, q inquiry) ([]byte, error) {
 	now := time.Now()
 	body, err := json.Marshal(map[string]any{"type": "assistant.review", "timestamp": now.UTC().Truncate(time.Millisecond), "data": q})
-	if err != nil {
+	if err = errors.Join(err, processors.Reviewer.Admit(q)); err != nil {
 		return nil, err
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.hook.URL, bytes.NewReader(body))

@@ -21,15 +21,16 @@ type Language struct {
 	Code string
 	Say  func(english string) string
 
+	name     string // in itself
 	day      string // the layout of a date
 	weekdays []string
 }
 
 // Languages are those of the pages. The first is the default.
 var Languages = []*Language{
-	{"en", policies.Words("en"), "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
-	{"ru", policies.Words("ru"), "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
-	{"zh", policies.Words("zh"), "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
+	{"en", policies.Words("en"), "English", "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
+	{"ru", policies.Words("ru"), "Русский", "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
+	{"zh", policies.Words("zh"), "中文", "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
 }
 
 // Count translates a text with a number.

@@ -20,6 +20,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/limit"
+	"kith/gateway/processors"
 )
 
 // A letter is a code on its way. Nothing else is ever sent to an address: the server knows it only
@@ -79,13 +80,16 @@ func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 	}
 	switch {
 	case l.By == byMail && v.Mail.Server != "":
+		if err := processors.Mail.Admit(l); err != nil {
+			return got, err
+		}
 		l.Text += "\n\n" + fmt.Sprintf(words.origin, v.origin())
 		return got, v.reach(v.mailing, func(ctx context.Context) error {
 			return v.Mail.send(ctx, l, fmt.Sprintf(words.subject, l.Code, v.host()), v.host())
 		})
 	case l.By != byMail && v.Phone.URL != "":
 		body, err := json.Marshal(map[string]any{"type": "code." + l.By, "timestamp": v.Node.Now().UTC(), "data": l})
-		if err != nil {
+		if err = cmp.Or(err, processors.Phone.Admit(l)); err != nil {
 			return got, err
 		}
 		err = v.reach(v.texting, func(ctx context.Context) error {

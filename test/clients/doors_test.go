@@ -156,6 +156,8 @@ var trials = []trial{
 	{"Files.Shared", of(nil), "ok ok ok ok not_found"},
 	{"Files.Openable", about("edit", nil), "invalid invalid invalid invalid not_found"}, // It is a text.
 	{"Files.Open", about("edit", nil), "invalid invalid invalid invalid not_found"},
+	{"Translations.Translate", about("edit", nil), "unsupported unsupported unsupported unsupported unsupported"}, // This server has no translator.
+	{"Translations.Transcribe", about("edit", nil), "unsupported unsupported unsupported unsupported unsupported"},
 	{"Pins.Pin", about("edit", nil), "ok ok denied not_found not_found"},
 	{"Pins.List", of(nil), "ok ok ok ok not_found"},
 	{"Pins.Unpin", about("edit", nil), "ok ok denied not_found not_found"},

@@ -26,6 +26,7 @@ import './profiles.test.mjs';
 import './people.test.mjs';
 import './live.test.mjs';
 import './modes.test.mjs';
+import './translate.test.mjs';
 import './pages.test.mjs';
 import './nearby.test.mjs';
 import './files.test.mjs';

@@ -56,7 +56,7 @@ export function sound(seconds) {
   return { name: 'sound.wav', mimeType: 'audio/wav', buffer };
 }
 
-const ask = (person, path, more) => fetch(`http://127.0.0.1:${shared.server.port}${path}`, { headers: { Authorization: `Bearer ${person.token}` }, ...more });
+const ask = (person, path, more) => fetch(`http://127.0.0.1:${person.server.port}${path}`, { headers: { Authorization: `Bearer ${person.token}` }, ...more });
 
 /** upload uploads a file from another device of somebody, and returns it as a Media. */
 export async function upload(person, { name, buffer }) {

@@ -54,7 +54,7 @@ func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err er
 }
 
 func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
-	me, message, err := fetched(v, req.Seq)
+	me, message, err := conversation.Fetched(v, req.Seq)
 	switch {
 	case err != nil:
 		return nil, err
@@ -69,19 +69,6 @@ func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileRespons
 	}
 	kind := conversation.Of(v).Type
 	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
-}
-
-// fetched returns a message whose files the caller may fetch. Of a post they need not be a member, and me is nil.
-func fetched(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
-	if conversation.HasPosts(v) {
-		if _, post, err := conversation.Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
-			return nil, post, nil
-		}
-	}
-	if me, err = conversation.RequireFetcher(v); err == nil {
-		_, message, err = conversation.Message(v, seq)
-	}
-	return me, message, err
 }
 
 // find runs on the owner. Others have been checked by whoever asks.

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// Preface begins every answer but a repetition.
+	// Preface begins every answer but a repetition and a translation.
 	Preface = "I am a stand-in, not a model."
 
 	// maxQuotes bounds the sources of an answer, and maxQuoteBytes what is quoted of each.
@@ -24,7 +24,8 @@ const (
 )
 
 var (
-	counting = regexp.MustCompile(`count to (\d{1,6})`)
+	counting    = regexp.MustCompile(`count to (\d{1,6})`)
+	translating = regexp.MustCompile(`^Translate the user's message into ([^.]+)\.`)
 	// A word has at least three letters, or is one Chinese character.
 	word = regexp.MustCompile(`\p{Han}|[\p{Latin}\p{Cyrillic}\p{Greek}\p{Arabic}\p{Hebrew}\pN]{3,}`)
 	// common are words that say nothing about a subject.
@@ -48,6 +49,9 @@ func answer(messages []models.Message) iter.Seq[string] {
 		asked--
 	}
 	question := messages[asked].Content
+	if m := translating.FindStringSubmatch(messages[0].Content); m != nil && messages[0].Role == "system" {
+		return slices.Values([]string{"(A stand-in, not " + m[1] + ") ", question})
+	}
 	if _, text, ok := strings.Cut(question, "repeat:"); ok {
 		return strings.SplitAfterSeq(strings.TrimSpace(text), " ")
 	}

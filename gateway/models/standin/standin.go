@@ -9,6 +9,7 @@
 //     question for each required string. Then it quotes their results.
 //   - Texts that share words have similar embeddings.
 //   - A text is flagged if it has "flag:" and a category, such as flag:violence.
+//   - Asked by gateway/translate, it repeats the text, and says that this is no translation.
 //   - A transcript says how long the recording is.
 package standin
 

@@ -4,21 +4,21 @@ import { device, refusalOf, Refused, type Method, type Reply, type Request } fro
 import { keep, random, session, type Session } from './session.ts';
 import type { Installation, Tokens } from './types.gen.ts';
 
-async function post<M extends Method>(method: M, request: Request<M>, token?: string): Promise<Reply<M>> {
+async function post<M extends Method>(method: M, request: Request<M>, token?: string, within = 15_000): Promise<Reply<M>> {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   const lost = () => { throw new Refused('lost', ''); };
-  const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(15_000) }).catch(lost);
+  const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(within) }).catch(lost);
   const body = await answer.json().catch(lost) as Reply<M> & { code?: string; detail?: string };
   if (!answer.ok) throw await refusalOf(body.code ?? '', body.detail ?? '');
   return body;
 }
 
-/** knock does something over HTTP, as whoever is signed in. It throws a Refused. */
-export async function knock<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+/** knock does something over HTTP, as whoever is signed in. It throws a Refused, also after so many ms. */
+export async function knock<M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> {
   if (method.startsWith('SignIn.')) return post(method, request);
-  return post(method, request, session()?.token).catch(async (no: Refused) => {
+  return post(method, request, session()?.token, within).catch(async (no: Refused) => {
     if (no.code !== 'unauthorized' || !renews()) throw no;
-    return post(method, request, await renew());
+    return post(method, request, await renew(), within);
   });
 }
 

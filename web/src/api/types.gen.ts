@@ -972,6 +972,17 @@ export interface Methods {
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled lists the scheduled messages of the caller. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
+  /** Offer says who translates and who transcribes for this server, and into which languages. */
+  'Translations.Offer': [TranslationOfferRequest, TranslationOfferResponse];
+  /**
+   * Translate returns the text or the caption of a message or a post in another language. To translate a whole chat, call it
+   * for each message when it comes into view. Show the result as plain text: a machine has written it.
+   */
+  'Translations.Translate': [TranslateRequest, TranslateResponse];
+  /** Transcribe returns what is said in a voice message of up to five minutes. That can take two minutes. */
+  'Translations.Transcribe': [TranscribeRequest, TranscribeResponse];
+  /** List returns all of them. It is made from the settings with which the server runs. */
+  'Processors.List': [ListProcessorsRequest, ListProcessorsResponse];
   /**
    * Create founds a tribe, whose owner is the caller. It has one custom role, "Moderator". A tribe that is
    * listed or public cannot have a name that looks like that of another such tribe. Minors can found only
@@ -1143,6 +1154,8 @@ export type Query =
   | 'Terms.Get'
   | 'Timers.AutoDelete'
   | 'Timers.Scheduled'
+  | 'Translations.Offer'
+  | 'Processors.List'
   | 'Tribes.Get'
   | 'Tribes.List'
   | 'Tribes.Records'
@@ -7820,6 +7833,81 @@ export interface AutoDeleteChanged {
  * They get them again with Scheduled.
  */
 export type ScheduledChanged = Record<string, never>;
+
+export interface TranslationOfferRequest {
+  /** Of the texts in the reply: "en", "ru" or "zh". Default: "en". */
+  language?: string;
+}
+
+export interface TranslationOfferResponse {
+  /** Absent: this server does not translate. */
+  translator?: Processor;
+  /** Absent: it does not transcribe. */
+  transcriber?: Processor;
+  /** Into which it translates, such as "es". Empty while the translator cannot say. */
+  languages?: string[];
+  /** As in ListProcessorsResponse. */
+  path?: string;
+}
+
+export interface TranslateRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** One of those in the offer. */
+  language?: string;
+}
+
+export interface TranslateResponse {
+  /** Empty: there is nothing to translate, or it is in this language already. */
+  text?: string;
+  /** The language of the original, if the translator says it. */
+  from?: string;
+}
+
+export interface TranscribeRequest {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface TranscribeResponse {
+  /** Empty: no speech was heard. */
+  text?: string;
+}
+
+export interface ListProcessorsRequest {
+  /** Of the texts in the reply: "en", "ru" or "zh". Default: "en". */
+  language?: string;
+}
+
+export interface ListProcessorsResponse {
+  processors?: Processor[];
+  /** Of a page on this server on which anybody can read the same. */
+  path?: string;
+}
+
+export interface ProcessorField {
+  /** It does not depend on the language: "text". */
+  name?: string;
+  /** For people. */
+  about?: string;
+}
+
+/** A Processor is somebody who gets data, for one purpose. */
+export interface Processor {
+  /** "translator", "push_fcm", "sign_in_google". It does not depend on the language. */
+  id?: string;
+  /** Who it is. */
+  name?: string;
+  /** What they do, in a word or two. */
+  title?: string;
+  /** Why and when they get data, in a sentence. */
+  purpose?: string;
+  fields?: ProcessorField[];
+  /** The address of their privacy policy; empty: the operator has named none. */
+  privacy?: string;
+  /** It runs on the same machine as this server. */
+  local?: boolean;
+}
 
 /** CreateTribeRequest must have a request_id: the id of the tribe is computed from it. */
 export interface CreateTribeRequest {

@@ -7,6 +7,7 @@ import { change, chats, person } from '../store/state.ts';
 import { openMenu } from '../look/menu.tsx';
 import { clearable } from '../messages/limits.ts';
 import { t } from '../text/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/own.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
 
@@ -49,6 +50,7 @@ export function chatMenu(event: Event, d: Dialog) {
     } : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
     { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
     { icon: 'box', name: archived ? t.unarchive : t.toArchive, act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })) },
+    mayLeave(d) && { icon: 'globe', name: isAsked(d) ? t.originalOnly : t.translate, act: async () => (await translating()).toggle(`${conversation_id}`) },
     clearable(d) && {
       icon: 'bin', name: t.clear, bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),

@@ -12,6 +12,7 @@ import { closeMenu, openMenu, type Item } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { t } from '../text/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/own.ts';
 import { choose } from './chosen.ts';
 import { answer, edit, editable } from './composer.tsx';
 import { pickEmoji } from './emojis.ts';
@@ -44,10 +45,14 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const text = message.body.content?.text?.text ?? captionOf(message.body.content);
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
+  const voice = Boolean(message.body.content?.voice);
   const items: (Item | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     !kept && forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    (text || voice) && mayLeave(d, message.body) && {
+      icon: 'globe', name: isAsked(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate, act: async () => (await translating()).toggle(`${conversation}/${seq}`, voice),
+    },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
     { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },

@@ -18,6 +18,7 @@ import { openMenu } from '../look/menu.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { toChat } from '../route.ts';
 import { clock, moment, t } from '../text/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/own.ts';
 import { messageMenu } from './actions.tsx';
 import { choosing } from './chosen.ts';
 import { gist } from './gist.ts';
@@ -53,6 +54,8 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
         : body.content.location || body.content.live ? <div class="located"><Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet /></div>
         : body.content.shared_post && trusted ? <div class="located handing"><Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet /></div>
         : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
+      {(isAsked(d, message.seq) || (isAsked(d) && message.by !== me.value && !body.content.voice)) && mayLeave(d, body)
+        && <Lazy load={translating} what="Translated" props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isAsked(d, message.seq) }} quiet />}
       <span class="at" title={moment(message.at)}>
         {body.generated && !body.generated.notice && <><Icon name="ask" small /><span>{t.generated}</span>·</>}
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}

@@ -17,6 +17,7 @@ import { whetherThere } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
 import { searchIn } from '../search/own.ts';
 import { lasting, t } from '../text/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/own.ts';
 import { may } from './actions.tsx';
 import { useAutoDelete } from './autodelete.ts';
 import { chosenIn } from './chosen.ts';
@@ -49,6 +50,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {placed && <p class="kept small" role="status"><Icon name="warn" small />{t.isOnMap}</p>}
       {d.info?.protected && <p class="kept small soft"><Icon name="lock" small />{t.isProtected}</p>}
       {seconds ? <p class="kept small soft"><Icon name="clock" small />{t.deletesAfter(lasting(seconds))}</p> : null}
+      {isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
       <History key={conversation} dialog={d} seq={seq} />
       <Typing dialog={d} />
       {d.side && <Lazy load={side} what="Side" props={{ dialog: d }} />}

@@ -1,12 +1,14 @@
 // What others learn about the person, and who reaches them: one row for each rule.
 
 import { assistants } from '../assistant/offered.ts';
+import { session } from '../api/session.ts';
 import { Icon } from '../look/icons.tsx';
 import { Name, Rows, Switch } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
 import { own } from '../live/own.ts';
 import { offered } from '../nearby/own.ts';
 import { number } from '../text/all.ts';
+import { language } from '../text/index.ts';
 import { isMinor } from './age.tsx';
 import { Befriending } from './befriending.tsx';
 import { blocked, Blocked } from './blocked.tsx';
@@ -40,6 +42,10 @@ export function Privacy() {
         {wards && <Way name={say.allowChild} hint={say.allowChildHint} value={wards.length ? number(wards.length) : ''} open={() => openSheet(Wards)} />}
       </Rows>
       <FrequentSetting />
+      <h2>{say.beyond}</h2>
+      <Rows>
+        <li><a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank"><Name name={say.processors} hint={say.processorsWhat} /><span class="value"><Icon name="next" small /></span></a></li>
+      </Rows>
     </>
   );
 }

@@ -158,6 +158,9 @@ export const en = {
   select: 'Select',
   chosen: plural('en', { one: '# selected', other: '# selected' }),
   delete: 'Delete',
+  translate: 'Translate',
+  transcribe: 'Show as text',
+  originalOnly: 'Original only',
   forward: 'Forward',
 
   // Pinned messages

@@ -58,6 +58,9 @@ export const en = {
   blockSomebody: 'Block somebody',
 
   hiddenChats: 'Hidden chats',
+  beyond: 'Beyond this server',
+  processors: 'Who else gets data',
+  processorsWhat: 'Each service, what for, and exactly what it gets',
   hiddenWhat: 'They are in no other list',
   hiddenMeans: 'This helps against somebody who looks at your screen. Whoever uses this device can open them here.',
   noneHidden: 'You have hidden nothing. You can hide a chat on the page about it.',

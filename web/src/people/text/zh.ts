@@ -60,6 +60,9 @@ export const zh: Words = {
   blockSomebody: '屏蔽某人',
 
   hiddenChats: '隐藏的聊天',
+  beyond: '本服务器之外',
+  processors: '还有谁会获得数据',
+  processorsWhat: '每项服务、其用途及具体获得的内容',
   hiddenWhat: '它们不在其他列表里',
   hiddenMeans: '这可以防止别人看到你的屏幕。但使用这台设备的人可以在这里打开它们。',
   noneHidden: '你没有隐藏任何聊天。可以在聊天的详情页隐藏它。',

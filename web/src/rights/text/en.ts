@@ -48,6 +48,8 @@ export const en = {
     improve_assistants: { name: 'Their texts, to improve assistants', says: 'To keep their questions and the answers in the record, if they agree, too.' },
     contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' },
     push: { name: 'Notifications on their devices', says: 'To tell them of messages, through the service of the device’s maker, if they agree, too.' },
+    translation: { name: 'Translation', says: 'To send the text of messages that they choose to a translator, if they agree, too.' },
+    transcription: { name: 'Voice to text', says: 'To send voice messages that they choose to a service that writes them down, if they agree, too.' },
   },
   purposes: {
     assistants: { name: 'Assistants', says: 'To send your questions, and what you let an assistant read, to its model. The section “Ask” says who runs it. If this is off, assistants do not answer you.' },
@@ -60,6 +62,8 @@ export const en = {
     live_location: { name: 'Your live location', says: 'To show those in a chat where you are, for as long as you choose. If this is off, every live location of yours ends at once.' },
     nearby: { name: 'Your area, for people nearby', says: 'To show them in which area you are, for as long as you choose. If this is off, you are hidden at once.' },
     push: { name: 'Notifications', says: 'To send them to your devices, through the service of their maker. If this is off, none of your devices gets any.' },
+    translation: { name: 'Translation', says: 'To send the text of messages that you choose to a translator, without saying who you are. If this is off, nothing is sent.' },
+    transcription: { name: 'Voice to text', says: 'To send voice messages that you choose to a service that writes them down, without saying who you are. If this is off, nothing is sent.' },
   },
 
   deleteAccount: 'Delete account',

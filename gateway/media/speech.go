@@ -1,0 +1,130 @@
+package media
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+)
+
+// ErrNotSpeech says that a file is broken, or has a format whose sound cannot be told from its tags.
+var ErrNotSpeech = errors.New("the file is not Opus in WebM or Ogg, AAC in MP4, MP3 or plain WAV")
+
+// Speech is a recording without its tags.
+type Speech struct {
+	Data   []byte
+	Mime   string
+	Ending string        // of a file's name: "ogg"
+	Length time.Duration // as counted from its frames, whatever its header says
+}
+
+// SpeechOf returns only the sound of a recording. All formats are written anew but MP4, which Cleaner.Film must have cleaned.
+func SpeechOf(file []byte) (Speech, error) {
+	var s Speech
+	switch _, mime := Sniff(bytes.NewReader(file), int64(len(file))); mime {
+	case "audio/webm":
+		s = writeOpus(webmPackets(file))
+	case "audio/ogg":
+		s = writeOpus(oggPackets(file))
+	case "audio/mp4":
+		s = Speech{file, mime, "m4a", mp4Length(file)}
+	case "audio/mpeg":
+		s = mp3Frames(file)
+	case "audio/wav":
+		s = wavSamples(file)
+	}
+	if s.Length <= 0 {
+		return Speech{}, ErrNotSpeech
+	}
+	return s, nil
+}
+
+func lengthOf(samples, hertz int64) time.Duration {
+	if hertz == 0 {
+		return 0
+	}
+	const longest = 1e6 // seconds; more could overflow
+	return time.Duration(min(float64(samples)/float64(hertz), longest) * float64(time.Second))
+}
+
+// mp4Length counts the frames of the only track. One of AAC has 1,024 samples.
+func mp4Length(file []byte) time.Duration {
+	const frameSamples = 1024
+	m, whole := &mp4{r: bytes.NewReader(file), left: maxBoxes}, box{end: int64(len(file))}
+	number := func(b box, at int64) int64 {
+		if n := m.read(b.body+at, b.end, 4); len(n) == 4 {
+			return int64(big.Uint32(n))
+		}
+		return 0
+	}
+	var tracks, frames, hertz int64
+	for track := range m.boxes(m.find(whole, "moov")) {
+		if track.name == "trak" {
+			table := m.find(track, "mdia", "minf", "stbl")
+			tracks, frames, hertz = tracks+1, number(m.find(table, "stsz"), 8), number(m.find(table, "stsd"), 40)>>16
+		}
+	}
+	for fragment := range m.boxes(whole) {
+		if fragment.name != "moof" {
+			continue
+		}
+		for part := range m.boxes(fragment) {
+			if part.name != "traf" {
+				continue
+			}
+			for run := range m.boxes(part) {
+				if run.name == "trun" {
+					frames += number(run, 4)
+				}
+			}
+		}
+	}
+	if tracks != 1 || m.err != nil {
+		return 0
+	}
+	return lengthOf(frames*frameSamples, hertz)
+}
+
+// mp3Frames keeps the frames between the tags at the beginning and at the end.
+func mp3Frames(file []byte) Speech {
+	s, rest := Speech{Mime: "audio/mpeg", Ending: "mp3"}, file[id3Bytes(file):]
+	for n := mp3FrameBytes(rest); n > 0 && n <= int64(len(rest)); n = mp3FrameBytes(rest) {
+		samples := int64(576)
+		if rest[1]>>3&3 == 3 {
+			samples *= 2
+		}
+		// A first frame without sound may name the encoder.
+		if frame := rest[:n]; s.Length > 0 || !bytes.Contains(frame, []byte("Info")) && !bytes.Contains(frame, []byte("Xing")) {
+			s.Data, s.Length = append(s.Data, frame...), s.Length+lengthOf(samples, mp3Hertz(frame))
+		}
+		rest = rest[n:]
+	}
+	return s
+}
+
+// wavSamples keeps the format and the samples, if these are not compressed.
+func wavSamples(file []byte) Speech {
+	const formatBytes, whole, floating = 16, 1, 3
+	le := binary.LittleEndian
+	var format, samples []byte
+	for rest := file[12:]; len(rest) >= 8 && samples == nil; {
+		body := rest[8:min(8+int64(le.Uint32(rest[4:])), int64(len(rest)))]
+		switch {
+		case hasAt(rest, 0, "fmt ") && len(body) >= formatBytes:
+			format = body[:formatBytes]
+		case hasAt(rest, 0, "data"):
+			samples = body
+		}
+		rest = rest[min(8+len(body)+len(body)%2, len(rest)):]
+	}
+	if format == nil || le.Uint16(format) != whole && le.Uint16(format) != floating {
+		return Speech{}
+	}
+	chunk := func(name string, body []byte) []byte {
+		return append(le.AppendUint32([]byte(name), uint32(len(body))), body...)
+	}
+	perSecond := int64(le.Uint16(format[2:])) * int64(le.Uint32(format[4:])) * int64(le.Uint16(format[14:])/8)
+	data := chunk("RIFF", slices.Concat([]byte("WAVE"), chunk("fmt ", format), chunk("data", samples)))
+	return Speech{data, "audio/wav", "wav", lengthOf(int64(len(samples)), perSecond)}
+}

@@ -1,0 +1,66 @@
+// Asks the server for translations and transcripts. They are never stored on the device.
+
+import { signal } from '@preact/signals';
+import { knock } from '../api/door.ts';
+import { type Refused } from '../api/link.ts';
+import type { TranslateResponse, TranslationOfferResponse } from '../api/types.gen.ts';
+import { load, save } from '../store/keep.ts';
+import { hear } from '../store/sync.ts';
+import { language } from '../text/index.ts';
+import { asked } from './own.ts';
+
+/** into is the language that the person has chosen; empty: none yet. */
+export const into = signal((await load<string>('into')).get('into') ?? '');
+
+export function chooseLanguage(code: string) {
+  into.value = code;
+  void save('into', code);
+}
+
+export const offer = signal<TranslationOfferResponse | undefined>(undefined);
+export const askOffer = async () => (offer.value = await knock('Translations.Offer', { language: language.value }));
+
+export function setAsked(now: readonly string[]) {
+  asked.value = now;
+  void save('translated', now.filter((one) => !one.includes('/')));
+}
+
+/** results go with their content: an edited message has another one, and a deleted one none. */
+export let results = new WeakMap<object, TranslateResponse & { into: string }>();
+
+hear((event) => {
+  if (event.type !== 'ConsentWithdrawn') return;
+  const { purpose } = event.body;
+  if (purpose !== 'translation' && purpose !== 'transcription') return;
+  results = new WeakMap();
+  setAsked(purpose === 'translation' ? [] : asked.value.filter((one) => !one.includes('/')));
+});
+
+/** The server takes three requests of a person at a time. One is left for their other devices. */
+let free = 2;
+const waiting: (() => void)[] = [];
+/** patience is a little more than the server's, in ms. */
+const patience = 150_000;
+/** When the server asks for a pause, it gets so many of so many ms. */
+const [pauses, pause] = [5, 1500];
+
+/** fetchResult waits for a turn, the latest first: that is what the person looks at. Without a language it transcribes. */
+export async function fetchResult(place: { conversation_id: number; seq: number }, to: string, wanted: () => boolean): Promise<TranslateResponse | undefined> {
+  if (free > 0) free--;
+  else await new Promise<void>((resolve) => { waiting.push(resolve); });
+  try {
+    for (let n = 0; wanted(); n++) {
+      try {
+        return await (to ? knock('Translations.Translate', { ...place, language: to }, patience) : knock('Translations.Transcribe', place, patience));
+      } catch (no) {
+        if ((no as Refused).code !== 'exhausted' || n === pauses) throw no;
+        await new Promise((resolve) => { setTimeout(resolve, pause); });
+      }
+    }
+    return undefined;
+  } finally {
+    const next = waiting.pop();
+    if (next) next();
+    else free++;
+  }
+}
