@@ -78,6 +78,7 @@ func (s *site) pages() []page {
 		guide("client", "What goes over the socket, for those without an SDK."),
 		guide("files", "Pictures, voice, films and documents: uploading, sending and fetching them."),
 		guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),
+		guide("assistants", "Models that answer in conversations: what they read, how answers stream, and who reviews them."),
 		guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
 		{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
 		{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},

@@ -91,6 +91,7 @@ const (
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS   AnswerReceipt_Field = 7
+	AnswerReceipt_MINORITY          AnswerReceipt_Field = 8 // That the asker is a minor. Only they see this.
 )
 
 // Enum value maps for AnswerReceipt_Field.
@@ -104,6 +105,7 @@ var (
 		5: "TAGS",
 		6: "AREA",
 		7: "RECOMMENDATIONS",
+		8: "MINORITY",
 	}
 	AnswerReceipt_Field_value = map[string]int32{
 		"FIELD_UNSPECIFIED": 0,
@@ -114,6 +116,7 @@ var (
 		"TAGS":              5,
 		"AREA":              6,
 		"RECOMMENDATIONS":   7,
+		"MINORITY":          8,
 	}
 )
 
@@ -3745,7 +3748,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"<\n" +
 	"\x12ListGrantsResponse\x12&\n" +
-	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xa1\x04\n" +
+	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xb0\x04\n" +
 	"\rAnswerReceipt\x12\x1a\n" +
 	"\x05asker\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker\x12/\n" +
 	"\asources\x18\x02 \x03(\v2\x15.kith.v1.AnswerSourceR\asources\x124\n" +
@@ -3757,7 +3760,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bleft_out\x18\b \x01(\rR\aleftOut\x12\x18\n" +
 	"\apartial\x18\t \x01(\bR\apartial\x12\x16\n" +
 	"\x06grants\x18\n" +
-	" \x03(\x04R\x06grants\"x\n" +
+	" \x03(\x04R\x06grants\"\x86\x01\n" +
 	"\x05Field\x12\x15\n" +
 	"\x11FIELD_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bQUESTION\x10\x01\x12\b\n" +
@@ -3766,7 +3769,8 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x05NAMES\x10\x04\x12\b\n" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
-	"\x0fRECOMMENDATIONS\x10\a:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x01@\x01J\x01\x01X\x02j\x05asker\"\x8e\x02\n" +
+	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
+	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x01@\x01J\x01\x01X\x02j\x05asker\"\x8e\x02\n" +
 	"\n" +
 	"OpenAnswer\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12\x14\n" +

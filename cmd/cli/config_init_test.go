@@ -24,7 +24,8 @@ var rewrite = flag.Bool("rewrite", false, "write config_init.toml from the comme
 // declared.
 var configSources = []string{
 	"config.go", "../../gateway/certs/config.go", "../../gateway/files/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go",
-	"../../gateway/signin/config.go", "../../gateway/translate/config.go", "../../storage/objects/s3.go",
+	"../../gateway/signin/config.go", "../../gateway/translate/config.go", "../../gateway/assist/config.go", "../../gateway/review/config.go",
+	"../../gateway/models/client.go", "../../storage/objects/s3.go",
 }
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
@@ -74,6 +75,12 @@ func template(t *testing.T) string {
 #     tls.domains = ["chat.example.com"]
 #
 # Here they are ws below [listen], and domains below [tls].
+#
+# An assistant is a section of its own; /docs/assistants has all its settings:
+#
+#     [assistants.ask]
+#     url = "http://127.0.0.1:11434/v1"
+#     model = "llama3.2"
 #
 # Durations are "30s", "5m", "24h", "30d", or "unlimited" where there may be no
 # limit; sizes whose name ends in _bytes are numbers, or "64KiB", "256MiB", "1GiB".

@@ -165,6 +165,7 @@ func (p *prompt) request(talk *pb.TalkResponse, strict bool) models.Request {
 	system := []string{p.assistant.Instructions, rules, "It is " + stamp(p.w.node.Now()) + "."}
 	if strict {
 		system = append(system, rulesForMinors)
+		p.left(pb.AnswerReceipt_MINORITY)
 	}
 	messages := []models.Message{{Role: "system", Content: strings.TrimSpace(strings.Join(system, "\n"))}}
 	for _, turn := range p.turns {

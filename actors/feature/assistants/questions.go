@@ -1,6 +1,7 @@
 package assistants
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -198,6 +199,7 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: req.Seq})
 	if me, _ := conversation.Member(v, v.Caller().User); me.GetNumber() != r.Asker {
 		r.Grants, r.LeftOut = nil, 0 // The latter depends on what people have decided about the asker.
+		r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_MINORITY })
 	}
 	r.Asker = 0
 	return r, nil

@@ -2747,7 +2747,9 @@ export type AnswerReceiptField =
   | 'NAMES'
   | 'TAGS'
   | 'AREA'
-  | 'RECOMMENDATIONS';
+  | 'RECOMMENDATIONS'
+  /** That the asker is a minor. Only they see this. */
+  | 'MINORITY';
 
 /** An AnswerReceipt says what a model was shown for an answer. */
 export interface AnswerReceipt {

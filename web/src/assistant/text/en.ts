@@ -78,7 +78,7 @@ export const en = {
   wasShown: 'The model was shown',
   fields: {
     QUESTION: 'The question', TALK: 'The talk before it', MESSAGES: 'Messages with their times and chats', NAMES: 'First names',
-    TAGS: 'Interests', AREA: 'The area', RECOMMENDATIONS: 'Recommendations',
+    TAGS: 'Interests', AREA: 'The area', RECOMMENDATIONS: 'Recommendations', MINORITY: 'That you are a minor',
   },
 
   // What it can read

@@ -75,7 +75,7 @@ export const ru: Words = {
   wasShown: 'Что увидела модель',
   fields: {
     QUESTION: 'Вопрос', TALK: 'Беседа до него', MESSAGES: 'Сообщения со временем и названием чата', NAMES: 'Имена без фамилий',
-    TAGS: 'Интересы', AREA: 'Район', RECOMMENDATIONS: 'Рекомендации',
+    TAGS: 'Интересы', AREA: 'Район', RECOMMENDATIONS: 'Рекомендации', MINORITY: 'То, что вам нет 18',
   },
 
   canRead: 'Может читать',

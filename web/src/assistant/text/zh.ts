@@ -71,7 +71,7 @@ export const zh: Words = {
   stayed: '没有任何内容离开此服务器。',
   wentTo: (provider) => `已发送给 ${provider}。`,
   wasShown: '模型看到的内容',
-  fields: { QUESTION: '问题', TALK: '之前的对话', MESSAGES: '消息及其时间和所在聊天', NAMES: '名字（不含姓）', TAGS: '兴趣', AREA: '所在区域', RECOMMENDATIONS: '推荐' },
+  fields: { QUESTION: '问题', TALK: '之前的对话', MESSAGES: '消息及其时间和所在聊天', NAMES: '名字（不含姓）', TAGS: '兴趣', AREA: '所在区域', RECOMMENDATIONS: '推荐', MINORITY: '你未成年' },
 
   canRead: '它可以读',
   scopes: { MESSAGES: '选中的消息', TAGS: '你的兴趣', AREA: '你在哪里', RECOMMENDATIONS: '给你的推荐' },
