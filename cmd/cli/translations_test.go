@@ -241,7 +241,7 @@ func TestAServerThatMisbehavesShowsPeopleNothingOfIt(t *testing.T) {
 		}
 	}
 	for _, kind := range []string{"openai", "libretranslate", "apertium"} {
-		b := newBureau(t, "tenants.demo.translator.kind="+kind, "tenants.demo.translator.languages=es", "tenants.demo.translator.timeout=1s", "tenants.demo.transcriber.timeout=1s")
+		b := newBureau(t, "tenants.demo.translator.kind="+kind, "tenants.demo.translator.languages=es", "tenants.demo.translator.timeout=3s", "tenants.demo.transcriber.timeout=3s")
 		text, voice, sent := b.says("hello"), b.speaks(silence(1)), 0
 		for name, h := range map[string]http.HandlerFunc{
 			"401":  replies(401, "application/json", `{"error":"wrong key LEAK"}`),
@@ -336,4 +336,35 @@ func TestApertiumFindsTheLanguageByTrying(t *testing.T) {
 	b.translates(b.bob, b.says("The dog is big"), "es").want(t, 200, "El perro es grande")
 	b.translates(b.bob, b.says("Собака большая"), "en").want(t, 400, "does not know the language")
 	b.left(t, len(b.outside.Requests()))
+}
+
+func TestAMessageThatTheOtherServerRefusesIsNoOutage(t *testing.T) {
+	b := newBureau(t)
+	b.answers(replies(400, "application/json", `{"error":{"code":"content_filter"}}`))
+	b.translates(b.bob, b.says("rude"), "es").want(t, 400, "nothing useful")
+	b.answers(replies(200, "application/json", `{"choices":[{"message":{"content":"Quiero"},"finish_reason":"length"}]}`))
+	b.translates(b.bob, b.says("I want no part in it"), "es").want(t, 400, "nothing useful")
+}
+
+func TestTheTagsOfAPhoneDoNotLeaveWithItsVoice(t *testing.T) {
+	b := newBureau(t)
+	for name, status := range map[string]int{"voice.m4a": 200, "voice.webm": 200, "film.mp4": 400, "film.webm": 400, "voice.flac": 400} {
+		file, err := os.ReadFile("../../gateway/media/testdata/" + name)
+		must(t, err)
+		b.transcribes(b.bob, b.speaks(file)).want(t, status, "")
+	}
+	if all := b.left(t, 2); strings.Contains(all, "CANARY") || strings.Contains(all, "48.8584") {
+		t.Error("the title or the place of a recording has left")
+	}
+}
+
+func TestAPostIsTranslatedOnlyForThoseWhoMayReadItNow(t *testing.T) {
+	b := newBureau(t)
+	tribe := b.ann.founds("Paddlers", "")
+	b.group = tribe.id
+	seq := tribe.says("PUBLIC", "The caves are open")
+	b.translates(b.bob, seq, "es").want(t, 200, "caves")
+	b.ann.calls("Posts.Change", `{"conversation_id":%s,"seq":%s,"readers":{"kind":"MEMBERS"}}`, tribe.id, seq)
+	b.translates(b.bob, seq, "es").want(t, 404, "").lacks(t, "caves")
+	b.left(t, 1)
 }

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -251,8 +252,9 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, models.ErrTooLong)
 	defer cancel()
 	err := do(ctx)
+	useless := entity.Errorf(entity.Invalid, "%s has made nothing useful of this message", o.name)
 	if errors.Is(err, models.ErrTooLarge) {
-		return entity.Errorf(entity.Invalid, "%s has made nothing useful of this message", o.name)
+		return useless
 	}
 	if _, ours := errors.AsType[*entity.Error](err); ours || err == nil {
 		o.down.Store(false)
@@ -262,10 +264,13 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 		v.Log.Warn("a server for translations or transcripts fails", "tenant", v.Name, "server", o.name, "error", err)
 	}
 	failed := entity.Errorf(entity.Overloaded, "%s does not answer; try again later", o.name)
-	if f, ok := errors.AsType[*models.Failure](err); ok && f.Status != 200 {
-		return unspent{failed}
+	switch f, ok := errors.AsType[*models.Failure](err); {
+	case !ok || f.Status == http.StatusOK:
+		return failed
+	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
+		return unspent{useless} // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
 	}
-	return failed
+	return unspent{failed}
 }
 
 func call[Resp proto.Message](v *visit, req proto.Message) (resp Resp, err error) {

@@ -68,7 +68,7 @@ story('translate: a message is translated after the person has agreed, and a cha
   await ann.seesNoMore(phrases[second]);
 
   outside.down = true;
-  ann.refusals.push(503);
+  ann.refusals.push(503, 403);
   await bob.says(talk, second);
   await ann.page.getByText('the translator does not answer').waitFor();
   await world.pictured(ann, 'translate-down');
