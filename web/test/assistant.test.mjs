@@ -69,7 +69,7 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await sources.getByText('can you bring the tow line?').waitFor();
   await ann.log.getByText('tides [99]').waitFor();
   await ann.log.getByText('generated').waitFor();
-  await ann.log.getByText('2 messages were read for this. 1 was left out.').waitFor();
+  await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();
   await looks(world, ann, 'answer');
   await button(ann, 'Receipt').click();
   await page.getByRole('dialog').getByText('First names').waitFor();
@@ -83,9 +83,12 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
   await ann.sees('Meet 07:30 at the Sha Ha slipway.');
 
+  await until('COMPLETE', async () => (await ann.call('Assistants.Uses')).uses[0].use.ending); // The record is completed apart from the answer.
   await page.evaluate(() => { location.hash = '#/settings/assistants'; });
   await page.getByRole('list', { name: 'The record of your questions' }).getByText(/tern-14b · 2 messages/).waitFor();
   await looks(world, ann, 'record');
+  await page.getByRole('link', { name: 'Privacy', exact: true }).click();
+  await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
   await opensTalk(ann);
   await button(ann, 'Start afresh').click();
   await page.getByRole('dialog').getByRole('button', { name: 'Start afresh' }).click();
@@ -135,13 +138,31 @@ story('an answer grows through a cut and a reload, can be stopped, and goes when
   await looks(world, ann, 'endings');
 });
 
+story('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (world) => {
+  const { model, ann } = await withModel(world, { viewport: { width: 390, height: 780 }, permissions: ['geolocation'], geolocation: { latitude: 69.649208, longitude: 18.955324 } });
+  const { page } = ann;
+  const sent = [];
+  page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
+  await agrees(ann);
+  await page.reload();
+  await opensTalk(ann);
+  await page.getByRole('button', { name: /^It can read/ }).click();
+  await page.getByRole('switch', { name: /^Where you are/ }).click();
+  await page.getByRole('switch', { name: /^Where you are Until/ }).waitFor();
+  await button(ann, 'Close').click();
+  await ann.writes('Where can I swim?');
+  assert.match((await model.asked()).shown, /69\.6/);
+  assert.ok(sent.some((frame) => frame.includes('"latitude":69.6,')), 'the area was not sent');
+  assert.deepEqual(sent.filter((frame) => /69\.64|18\.95/.test(frame)), [], 'the place has left the page');
+});
+
 story('a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end', async (world) => {
   const { model, ann } = await withModel(world);
   await agrees(ann);
   await opensTalk(ann);
   await ann.writes('Surprise me');
   (await model.asked()).ends([
-    '<img src=x onerror="window.ran = 1"> ![cat](https://evil.example/a.png) [your bank](https://evil.example/?q=1) [go](javascript:window.ran=1)',
+    '<img src=x onerror="window.ran = 1"> ![cat](https://evil.example/a.png\u{e0034}) [your bank](https://evil.example/?q=1) [go](javascript:window.ran=1)',
     `\`\`\`\n${'w'.repeat(500)}\n\`\`\``, 'filler '.repeat(2000), 'The very end',
   ].join('\n\n'));
   await ann.log.getByRole('button', { name: 'What to do with this message' }).nth(1).waitFor({ state: 'attached' });

@@ -122,7 +122,7 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 		return nil, err
 	case conversation.Unanswered(tx, me):
 		return nil, unanswered()
-	case !conversation.Clearable(tx.Policy()):
+	case !conversation.Clearable(tx.Policy()) && conversation.Of(tx).Assistant == "": // An assistant has nothing to lose.
 		return nil, entity.Errorf(entity.Denied, "a conversation cannot be cleared for both people here; you can delete messages for yourself")
 	}
 	return &pb.ClearDirectResponse{Seq: conversation.Clear(tx, me)}, nil

@@ -12,11 +12,13 @@ import { reader } from './offered.ts';
 
 export type About = Omit<GrantRequest, 'assistant' | 'seconds'>;
 
-/** canAsk says whether this server has an assistant that can be granted a scope. A screen that calls it is drawn again when that changes. */
-export const canAsk = (scope?: About['scope']) => Boolean(reader(scope));
+/** asking keeps a double click from being two questions, of which the second would have no grant. */
+let asking = false;
 
 /** askAbout asks for the consent if it is missing, grants something for one question, opens the talk and sends the question. The page shows what is refused. */
 export async function askAbout(grant: About, question: string) {
+  if (asking) return;
+  asking = true;
   try {
     const { assistants = [], agreed } = await call('Assistants.List', {});
     const assistant = reader(grant.scope, assistants)?.user_id;
@@ -29,6 +31,8 @@ export async function askAbout(grant: About, question: string) {
     void post('Messages.Send', { conversation_id, content: { text: { text: question } } }, { since: lastSeq(log(conversation_id).value) ?? 0 });
   } catch (no) {
     refusal.value = (no as Refused).message;
+  } finally {
+    asking = false;
   }
 }
 

@@ -19,6 +19,10 @@ test('a link or a picture shows its whole address', () => {
   expect(blocksOf('https://\u202eelpmaxe.live')).toEqual([{ type: 'paragraph', text: 'https://elpmaxe.live' }]);
 });
 
+test('an address has no characters that cannot be seen, but an emoji keeps them', () => {
+  expect(blocksOf('👩‍🚀 https://evil.example/\u{e0034}\u{e0037}\u200b\ufe01a')).toEqual([{ type: 'paragraph', text: '👩‍🚀 https://evil.example/a' }]);
+});
+
 test('sources are cited in words, not in code', () => {
   expect(citedIn(blocksOf('a [3] **b [1, 3]** `c[7]`\n- d [2]\n```\ne[8]\n```'))).toEqual([3, 1, 2]);
 });

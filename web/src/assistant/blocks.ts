@@ -16,12 +16,15 @@ const heading = /^#{1,6} +/;
 /** Characters that turn the order of letters round could make an address read as another one. */
 const turning = /[\u202a-\u202e\u2066-\u2069]/g;
 
+/** Characters that cannot be seen could carry a chat away in an address that looks short. Elsewhere, emoji and some scripts need them. */
+const withoutUnseen = (text: string) => text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) => address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''));
+
 /** So many blocks and items are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
 export const mostParts = 1000;
 
 export function blocksOf(text: string): Block[] {
   const blocks: Block[] = [];
-  const lines = text.replace(turning, '').split(/\r?\n/);
+  const lines = withoutUnseen(text.replace(turning, '')).split(/\r?\n/);
   let open: Block | undefined;
   let parts = 0;
   const begin = <B extends Block>(block: B) => { blocks.push(block); parts++; return block; };

@@ -10,6 +10,7 @@ import { ChatFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Choice } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { isMinor } from '../people/minor.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { mine } from '../store/mine.ts';
 import { refusal } from '../store/outbox.ts';
@@ -64,7 +65,7 @@ export function Reading({ assistant: a, back }: { assistant: AssistantItem; back
         {all.filter((g) => !(g.scope! in aboutMe)).map((g) => <Granted key={g.id} grant={g} />)}
         {(Object.keys(aboutMe) as AboutMe[]).map((scope) => {
           const given = all.find((g) => g.scope === scope);
-          return (given || a.scopes?.includes(scope)) && <Personal key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />;
+          return (given || (a.scopes?.includes(scope) && !isMinor())) && <Personal key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />;
         })}
       </ul>
       {a.scopes?.includes('CONVERSATION') && <button class="button plain" disabled={!allowed} onClick={() => openSheet(granting(a, undefined, back))}><Icon name="plus" small />{say.addChat}</button>}

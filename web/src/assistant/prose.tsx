@@ -25,16 +25,18 @@ function One({ block: b, sources }: { block: Block; sources: Sources }) {
 }
 
 function spans(text: string, sources: Sources): ComponentChildren {
-  return spansOf(text).map((s) => {
+  return spansOf(text).map((s, i, all) => {
     switch (s.type) {
       case 'code': return <code>{s.text}</code>;
       case 'bold': return <b>{spans(s.text, sources)}</b>;
       case 'italic': return <em>{spans(s.text, sources)}</em>;
       case 'sources': return s.numbers.every((n) => !sources || sources[n - 1]) ? s.numbers.map((n) => mark(n, sources?.[n - 1])) : s.text;
-      default: return drawn(s.text, 0, s.text.length, partsOf({ text: s.text }));
+      default: return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text); // A mark stays with its word.
     }
   });
 }
+
+const linked = (text: string) => drawn(text, 0, text.length, partsOf({ text }));
 
 const mark = (n: number, source?: AnswerSource) =>
   (source ? <a class="ref" tabIndex={-1} href={toChat(source.conversation_id!, source.seq)} aria-label={say.source(n)}>{n}</a> : <span class="ref">{n}</span>);

@@ -45,6 +45,7 @@ export function Talk({ id, seq, up }: { id: string; seq?: number; up: string }) 
   const conversation = d?.conversation_id ?? 0;
   const begun = d && (d.state?.last || log(conversation).value.rows.some(isMessage) || saidIn(conversation).length > 0);
   const chosen = chosenIn(conversation);
+  const drawable = answers(); // It is asked for before the first question.
   return (
     <div class="asking">
       <section class={chosen ? 'talk choosing' : 'talk'} aria-label={name}>
@@ -58,7 +59,7 @@ export function Talk({ id, seq, up }: { id: string; seq?: number; up: string }) 
           {begun && <button class="icon" aria-label={say.afresh} title={say.afresh} onClick={() => askAfresh(conversation)}><Icon name="bin" /></button>}
         </header>
         {begun && <PinnedLine conversation={conversation} />}
-        {begun && answers() ? <History dialog={d} seq={seq} /> : <div class="scroll greeting" tabIndex={0}>{a && !begun && <Welcome assistant={a} />}</div>}
+        {begun && drawable ? <History dialog={d} seq={seq} /> : <div class="scroll greeting" tabIndex={0}>{a && !begun && <Welcome assistant={a} />}</div>}
         {chosen ? <Choosing dialog={d!} messages={chosen} /> : !offered.value ? null : !a ? <p class="closed small soft">{say.gone}</p>
           : agreed ? d && <Asking dialog={d} />
             : begun && <div class="side-note"><p>{say.agreeFirst(name)}</p><button class="button main" onClick={() => askConsent()}>{say.seeWhat}</button></div>}

@@ -1,19 +1,14 @@
 // Where the server asks how old people are, everybody can say that somebody is too young for it.
 
 import { useSignal } from '@preact/signals';
-import type { GetAgeResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { mine } from '../store/mine.ts';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
+import { age } from './minor.ts';
 import { say } from './words.ts';
 
-/** age is what the server knows of the person's own. */
-export const age = mine<GetAgeResponse>({ key: 'age', first: {}, events: ['AgeChanged'], ask: (call) => call('Ages.Get', {}), after: (there) => there });
-
-export const isMinor = () => ['UNDER_14', 'FROM_14_TO_15', 'FROM_16_TO_17'].includes(age.value.band ?? '');
-export const isUnder16 = () => isMinor() && age.value.band !== 'FROM_16_TO_17';
+export * from './minor.ts';
 
 export const TooYoung = ({ id }: { id: string }) => (age.value.asked
   ? <li><button class="wide" onClick={() => openSheet(reporting(id))}><Icon name="flag" />{say.reportAge}</button></li> : null);

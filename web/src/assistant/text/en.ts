@@ -69,7 +69,7 @@ export const en = {
   messages: plural('en', { one: '# message', other: '# messages' }),
   wereRead: plural('en', { one: '# message was read for this.', other: '# messages were read for this.' }),
   noneRead: 'No chats were read.',
-  leftOut: plural('en', { one: '# was left out.', other: '# were left out.' }),
+  leftOut: plural('en', { one: '# message was left out.', other: '# messages were left out.' }),
   leftOutWhy: 'Such messages are protected, delete themselves, or their authors do not allow it.',
   partial: 'Older messages were not read.',
   partialWhy: 'There were more than the model takes at once.',
