@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { blocksOf, citedIn, mostParts, mostSpans, spansOf } from './blocks.ts';
 
 test('a text has paragraphs, headings, lists and code', () => {
-  expect(blocksOf('## Plan\none\ntwo\n\n- a\n  more\n* b\n3. c\n```js\n- x\n\ny\n```\nend')).toEqual([
+  expect(blocksOf(' ## Plan\n one\ntwo\n\n- a\n  more\n* b\n3. c\n```js\n- x\n\ny\n```\nend')).toEqual([
     { type: 'heading', text: 'Plan' }, { type: 'paragraph', text: 'one\ntwo' }, { type: 'list', items: ['a\nmore', 'b'] }, { type: 'list', start: 3, items: ['c'] },
     { type: 'code', text: '- x\n\ny' }, { type: 'paragraph', text: 'end' },
   ]);

@@ -11,7 +11,7 @@ export type Span =
 
 const fence = /^ {0,8}```/;
 const item = /^ {0,8}(?:[-*•]|(\d{1,4})[.)]) +/;
-const heading = /^#{1,6} +/;
+const heading = /^ {0,8}#{1,6} +/;
 
 /** Characters that turn the order of letters round could make an address read as another one. */
 const turning = /[\u202a-\u202e\u2066-\u2069]/g;
@@ -43,7 +43,7 @@ export function blocksOf(text: string): Block[] {
     } else if (heading.test(line)) open = void begin({ type: 'heading', text: line.replace(heading, '') });
     else if (open?.type === 'paragraph') open.text += `\n${line}`;
     else if (open?.type === 'list' && line.startsWith(' ')) open.items[open.items.length - 1] += `\n${line.trim()}`;
-    else open = begin({ type: 'paragraph', text: line });
+    else open = begin({ type: 'paragraph', text: line.trimStart() });
   }
   return blocks;
 }

@@ -23,13 +23,13 @@ export const en = {
   // The consent
   beforeYouAsk: 'Before you ask',
   gets: (name: string, provider: string) => `What you ask ${name} goes to ${provider}`,
-  getsHere: (name: string) => `What you ask ${name} stays on this server`,
+  getsHere: (name: string) => `The model of ${name} runs on this server`,
   runsHere: (model: string) => `${model}, runs on this server`,
   runsAt: (model: string, provider: string) => `${model}, run by ${provider}`,
   policy: 'Privacy policy',
   whatItGets: 'The model gets your question, the talk before it, and what you let it read, with the first names of those who wrote it.',
   neverGets: 'It gets nobody’s profile, and no message that is protected, deletes itself, or whose author does not allow it.',
-  reviewed: 'Questions and answers are checked for harm.',
+  reviewed: 'Questions and answers are checked for harm. The operator may use another service for that.',
   recorded: (n: number) => `For ${days(n)} the server notes when you asked and which kinds of data were read. It notes no texts unless you agree to that, too.`,
   mayErr: 'Answers are generated, and can be wrong.',
   withdrawAnyTime: 'You can take your consent back in the settings.',
@@ -73,7 +73,7 @@ export const en = {
   leftOutWhy: 'Such messages are protected, delete themselves, or their authors do not allow it.',
   partial: 'Older messages were not read.',
   partialWhy: 'There were more than the model takes at once.',
-  stayed: 'Nothing left this server.',
+  stayed: 'The model ran on this server.',
   wentTo: (provider: string) => `Sent to ${provider}.`,
   wasShown: 'The model was shown',
   fields: {
@@ -103,7 +103,7 @@ export const en = {
   asFarAsFits: 'As far as fits',
   howLong: 'For how long',
   oneQuestion: 'One question',
-  willStay: 'It reads only when you ask. The messages stay on this server.',
+  willStay: 'It reads only when you ask. The model runs on this server.',
   willGoTo: (provider: string) => `It reads only when you ask. The messages then go to ${provider}.`,
   allow: 'Allow',
 
