@@ -122,7 +122,7 @@ func lists(m *method, file, line string) (kind string, listed bool) {
 
 func TestAMethodHasOnlyItsOwnEffects(t *testing.T) {
 	s := example("baba")
-	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`MessageSent`", "!revoke_window")
+	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`PollVoted`", "!revoke_window")
 	says(t, s, "/docs/SignIn.Refresh.md", "there is no valid refresh token", "!AccountErased", "!passkey")
 }
 

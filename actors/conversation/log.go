@@ -225,10 +225,13 @@ func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 }
 
 // goneForAll reports whether all current and former members have deleted a message for themselves,
-// except those who were erased.
+// except those who were erased, and assistants, which never delete anything.
 func goneForAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	info := Of(tx)
 	left := info.NextNumber - 1 - by
+	for range Members.ScanAfter(tx, nil, pb.MemberKey{User: entity.FirstAssistant - 1}) {
+		left--
+	}
 	if left == 0 || left > info.Erased {
 		return left == 0
 	}

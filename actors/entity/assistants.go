@@ -13,14 +13,14 @@ import (
 // AssistantPrefix begins the user id of an assistant. Nobody can sign in with such an id.
 const AssistantPrefix = "assistant~"
 
-// The numbers of assistants are the last 2^24 of those of users, so that a number says whose it is.
-const firstAssistant = 1<<NumberBits - 1<<24
+// FirstAssistant is the least number of an assistant. They have the last 2^24 of those of users, so that a number says whose it is.
+const FirstAssistant = 1<<NumberBits - 1<<24
 
 // IsAssistant reports whether a user id is reserved for an assistant, whether there is one or not.
 func IsAssistant(userID string) bool { return strings.HasPrefix(userID, AssistantPrefix) }
 
 // OfAssistant reports whether the Ref is that of such a user id.
-func (r Ref) OfAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= firstAssistant }
+func (r Ref) OfAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
 
 // Assistant returns the tenant's assistant with a user id, or nil.
 func (p *Policy) Assistant(userID string) *pb.AssistantItem {

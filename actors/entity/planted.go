@@ -42,6 +42,7 @@ const (
 	PostForFewer          // a post for followers is not shown to them
 	SeatTwice             // the last seat of a gathering is given twice
 	AddressForAll         // somebody without a seat is told the address of a gathering
+	AnswerEndsTwice       // the answer of an assistant stays open after it has ended
 	bugs
 )
 
@@ -51,7 +52,7 @@ var bugNames = [bugs]string{
 	"revoked-body-stays", "tell-removed", "timer-dropped", "member-dropped", "lost-stamp", "drifting-unread", "clock-believed",
 	"head-stands", "undurable-answer", "draft-kept", "call-overtakes", "closed-side-hears", "follower-ahead",
 	"table-forgotten", "erased-returns", "file-kept", "cell-shown", "move-shown-at-once", "restriction-shed",
-	"ban-stops-at-thread", "post-for-more", "post-for-fewer", "seat-twice", "address-for-all",
+	"ban-stops-at-thread", "post-for-more", "post-for-fewer", "seat-twice", "address-for-all", "answer-ends-twice",
 }
 
 func (b Bug) String() string { return bugNames[b] }
@@ -69,7 +70,8 @@ func Planted(v Viewer, b Bug) bool { return v.view().reg.planted == b }
 // it, too, and other checks must find it.
 func (b Bug) Anywhere() Bug {
 	switch b {
-	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, RestrictionShed, CellShown, MoveShownAtOnce, SeatTwice:
+	case LostStamp, DriftingUnread, ClosedSideHears, TableForgotten, ErasedReturns, FileKept, RestrictionShed, CellShown, MoveShownAtOnce, SeatTwice,
+		AnswerEndsTwice:
 		return b
 	}
 	return NoBug

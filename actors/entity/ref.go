@@ -72,8 +72,8 @@ func UserNumber(t Tenant, subject string) uint64 {
 	n := number("user", t, subject)
 	switch {
 	case IsAssistant(subject):
-		return n | firstAssistant
-	case n >= firstAssistant:
+		return n | FirstAssistant
+	case n >= FirstAssistant:
 		return n / 2
 	}
 	return n

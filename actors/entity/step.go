@@ -153,6 +153,9 @@ func (m *Memory) emptied(tx *Tx, reply proto.Message) Outcome {
 // run returns the reply of the handler, or the error of the handler or a hook. Public is
 // needed because an error can contain a nil *Error.
 func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
+	if tx.ref.OfAssistant() {
+		return nil, Errorf(NotFound, "this user id is reserved for an assistant, and an assistant has no account")
+	}
 	if gone := c.Method.kind.Gone; gone != nil {
 		if err := Public(gone(tx, c.Req)); err != nil {
 			return nil, err

@@ -44,8 +44,8 @@ var onCards = map[string]struct{ value, adult, minor string }{
 	"presence.status":    {"at sea", "ann direct member friend", "ann friend"},
 	"presence.roughly":   {"1", "contact asker stranger former follower blocked", "direct member contact asker stranger former follower blocked"},
 
-	// Nobody has named, blocked or marked her, and she has not gone.
-	"named.first_name": {}, "named.last_name": {}, "blocked": {}, "mark": {}, "gone": {},
+	// Nobody has named, blocked or marked her, she has not gone, and she is no assistant.
+	"named.first_name": {}, "named.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
 }
 
 func TestEveryFieldOfACard(t *testing.T) {

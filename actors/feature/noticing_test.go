@@ -182,7 +182,9 @@ func newStreet(t *testing.T) *street {
 	s.Online = func(ref entity.Ref) bool { return ref == me.Ref() }
 	policy, _ := entity.Profile("dev")
 	user.AskAge.Set(&policy, true)
+	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
 	s.Policy(policy)
+	do[*pb.GiveConsentResponse](s.server, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 	name, bio, avatar := "Ann", "sailor", "img/1"
 	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})
 	do[*pb.SaveContactResponse](s.server, me, "Contacts.Save", &pb.SaveContactRequest{UserId: "contact", FirstName: "Con"})

@@ -292,7 +292,7 @@ func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message
 	fields := req.Descriptor().Fields()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
-		"ref": s.ref,
+		"ref": s.ref, "question": s.seqs[0],
 	} {
 		if fd := fields.ByName(name); fd != nil && fd.Kind() != protoreflect.Int64Kind { // That `since` is a time, and no commit.
 			req.Set(fd, protoreflect.ValueOf(value))

@@ -69,6 +69,7 @@ func (d *driver) next() *entity.Call {
 		{150, d.host}, {50, d.police}, {120, d.knock}, {80, d.setOut}, {1, d.walkOn},
 		{80, d.found}, {50, d.publish}, {40, d.quarrel}, {100, d.rule}, {15, d.judge}, {150, d.subscribe}, {300, d.discover},
 		{25, d.organise}, {4, d.rush},
+		{50, d.consult}, {1, d.respond}, {60, d.showModel},
 	} {
 		if len(d.planned) == 0 && d.one(story.once) {
 			story.plan()
@@ -304,6 +305,8 @@ func (d *driver) scalar(fd protoreflect.FieldDescriptor) protoreflect.Value {
 // text returns a value for a string field.
 func (d *driver) text(field protoreflect.Name) string {
 	switch {
+	case (field == "user_id" || field == "user_ids") && d.one(24):
+		return assistant
 	case field == "user_id" || field == "user_ids":
 		return d.pick(people...)
 	case field == "device_id":

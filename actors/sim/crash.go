@@ -170,6 +170,7 @@ func (d *driver) end() {
 		return
 	}
 	d.lastRest()
+	d.awaitAnswers()
 	if w.failure != nil {
 		return
 	}

@@ -141,7 +141,7 @@ func (d *driver) plan(user, method string, req proto.Message) {
 
 func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message) {
 	caller := entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}
-	if c, refused := d.w.reg.NewCall(d.w.reg.ByName(method), caller, req); refused == nil {
+	if c, refused := d.w.reg.NewCall(d.w.reg.ByName(method), caller, req); refused == nil && user != assistant {
 		d.planned = append(d.planned, c)
 	}
 }

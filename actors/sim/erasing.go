@@ -20,6 +20,7 @@ func (d *driver) erase(steps int) {
 	w := d.w
 	w.check.blind = true
 	var all []entity.Caller
+	var growing []*pb.WriteAnswerRequest
 	for _, name := range []string{"east", "west"} {
 		t, _ := w.core.Tenant(name)
 		user := d.pick(people...)
@@ -29,7 +30,7 @@ func (d *driver) erase(steps int) {
 		d.confideReports(who, messages)
 		d.confideGatherings(who)
 		d.confideFile(who)
-		all = append(all, who)
+		all, growing = append(all, who), append(growing, d.confideQuestions(who))
 	}
 	suspended := d.signer(signers[0]) // Their address is barred when they go.
 	d.submit(suspended, "Users.Suspend", &pb.SuspendUserRequest{UserId: suspended.User, Reason: "spam"})
@@ -44,6 +45,9 @@ func (d *driver) erase(steps int) {
 			for _, who := range all {
 				d.submit(who, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: who.User})
 			}
+		}
+		if n := w.rng.IntN(100); n < len(growing) {
+			d.writeOn(all[n].Tenant, growing[n])
 		}
 		if err := d.step(); err != nil {
 			w.fail("while people are erased: %w", err)

@@ -167,7 +167,7 @@ func (o *oracle) disconnect() {
 
 // leaver returns the user for whom an event is the last one.
 func (o *oracle) leaver(t *talk, e *entity.Event) string {
-	for _, user := range people {
+	for user := range t.members {
 		if entity.UserNumber(t.ref.Tenant, user) == e.Leaving && t.present(user) {
 			return user
 		}

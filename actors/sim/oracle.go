@@ -32,6 +32,8 @@ type oracle struct {
 	deeds     map[deed]bool
 	hidden    map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
 	unmatched map[entity.Ref]bool // users who have turned matching by interests off
+
+	admitted []admission // questions whose record is not complete
 }
 
 // A talk is what the oracle knows about one conversation.
@@ -66,7 +68,8 @@ type talk struct {
 	pins     map[uint64]uint64             // the seq of the event that pinned a message, by the message's seq
 	copies   map[uint64]original           // the originals of forwarded messages, by the copy's seq
 
-	trails map[uint64]*trail // live locations, by seq
+	trails    map[uint64]*trail    // live locations, by seq
+	questions map[uint64]*question // to the assistant, by seq
 
 	law   law
 	later later
@@ -108,7 +111,8 @@ func (o *oracle) talk(ref entity.Ref) *talk {
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
 			read: map[string]uint64{}, came: map[string]uint64{}, numbers: map[string]uint32{}, hides: map[string]int{},
 			thoughts: map[uint64]map[string]thought{}, pins: map[uint64]uint64{}, copies: map[uint64]original{},
-			law: newLaw(), later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
+			questions: map[uint64]*question{},
+			law:       newLaw(), later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
 		}
 		o.conversations[ref] = t
 	}
@@ -137,6 +141,7 @@ func (o *oracle) event(e *entity.Event) func() {
 		large := t.large
 		o.keeping(t, e, body)
 		o.learn(t, e, body)
+		o.consulted(t, e, body)
 		o.aired(t, e, body)
 		o.heard(t, e, large && !becameLarge(e))
 		if o.resize(t); t.large && !large {
@@ -288,6 +293,8 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 		return func() { o.unmatched[c.To] = req.Paused }
 	case *pb.StartLiveRequest, *pb.StopLiveRequest:
 		return func() { o.talk(c.To).trailed(c, reply) }
+	case *pb.AdmitQuestionRequest, *pb.BeginAnswerRequest, *pb.WriteAnswerRequest:
+		return func() { o.assisted(c, reply) }
 	case *pb.PinRequest:
 		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
@@ -338,10 +345,10 @@ func (t *talk) delete(user string, seqs []uint64) {
 		t.deleted[user][seq] = true
 		gone := true
 		for member := range t.members {
-			gone = gone && t.deleted[member][seq]
+			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
 		for _, member := range t.pair.people { // One of them may never have been there.
-			gone = gone && t.deleted[member][seq]
+			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
 		if gone && t.said[seq].content != nil {
 			t.said[seq].content, t.said[seq].letGo = nil, true
@@ -394,6 +401,8 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongGatherings(c.Caller, reply.GetGatherings()...)
 	case *pb.LiveNowResponse:
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
+	case *pb.ReadPassagesResponse, *pb.AnswerTextResponse, *pb.AnsweringResponse:
+		problem = o.talk(c.To).wrongOfAssistant(c, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)
 	case *pb.AdminLogResponse:

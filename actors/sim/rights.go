@@ -43,7 +43,7 @@ func (o *oracle) ruled(ref entity.Ref, j *host.Job, now time.Time, out *entity.O
 	c := talked(ref, j, out)
 	var sent []*pb.Content
 	for _, e := range out.Events {
-		if message, ok := e.Body.(*pb.MessageSent); ok {
+		if message, ok := e.Body.(*pb.MessageSent); ok && e.By != assistant { // See consulted.
 			sent = append(sent, message.Content)
 		}
 	}

@@ -37,7 +37,8 @@ import (
 //
 // The first line is the caller, their device (phone if it is omitted) and the method. Below it
 // is the request as prototext, in which <N*text> means N times the text, and $name means a
-// number. The device "key" is a server key, and "app/key" one that acts as the tenant. Arguments:
+// number. The device "key" is a server key, and "app/key" one that acts as the tenant. With the device
+// "server" the server calls in that person's name, and as "app/server" in nobody's, so the method may be internal. Arguments:
 //
 //	req=ID        the request id
 //	as=NAME       $NAME stands for the conversation_id, token or ref of the reply
@@ -320,6 +321,8 @@ func (s *Server) caller(name string) entity.Caller {
 	switch {
 	case name == "app/key":
 		return entity.KeyCaller(s.tenant, "shop", "")
+	case name == "app/server":
+		return entity.Caller{Tenant: s.tenant}
 	case device == "key":
 		return entity.KeyCaller(s.tenant, "shop", user)
 	}
@@ -365,7 +368,7 @@ func (s *Server) call(d *datadriven.TestData) error {
 // address creates a call as the gateway does. Methods that only entities and the gateway may
 // call are called on the caller's own entity.
 func (s *Server) address(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
-	if m.Internal && m.On == pb.Kind_NAME {
+	if m.Internal && m.On == pb.Kind_NAME || caller.Device == "server" || caller == (entity.Caller{Tenant: s.tenant}) {
 		return s.reg.OwnCall(caller, req)
 	}
 	if m.Internal && m.On == pb.Kind_USER && !caller.IsTenant() {

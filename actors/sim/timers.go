@@ -219,6 +219,9 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
+	if refused != nil && refused.Code == entity.TooLarge && len(t.awaited()) > 0 {
+		return // It is one question too many.
+	}
 	if refused != nil && (t.forum.frozen || t.forum.under != nil) {
 		return // A tribe may have denied it.
 	}
@@ -311,6 +314,11 @@ func (o *oracle) words() map[string]bool {
 	for _, t := range o.conversations {
 		for _, said := range t.said {
 			note(said.content)
+		}
+		for _, q := range t.questions {
+			if !q.ended || t.stands(q.answer) {
+				note(plainText(q.text))
+			}
 		}
 		for _, item := range t.later.waiting {
 			note(item.Content)

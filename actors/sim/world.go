@@ -76,6 +76,7 @@ func tenants() map[string]*entity.Policy {
 			entity.PolicyKeyOf(key).Set(&p, value)
 		}
 		p.Terms = &entity.Terms{{Number: 1, Texts: []entity.TermsText{{Language: "en", Text: "We store messages."}}}}
+		p.Assistants = []*pb.AssistantItem{Assistant("ask")}
 		all[name] = &p
 	}
 	entity.PolicyKeyOf("encounters").Set(all["east"], true)
@@ -159,6 +160,9 @@ func (w *world) countRow(key []byte) {
 	table, err := w.reg.TableOf(key)
 	if err != nil {
 		w.fail("a row of the table %q has a wrong key: %w", table, err)
+	}
+	if entity.RefOfKey(key).OfAssistant() {
+		w.fail("the entity of an assistant has a row of the table %s", table)
 	}
 	if w.tables != nil {
 		w.tables[table]++

@@ -238,6 +238,11 @@ var trials = []trial{
 	{"Catchup.Missed", of(object{"from": 1}), "ok ok ok ok not_found"},
 	{"Reminders.Set", about("edit", object{"at": time.Now().Add(time.Hour).UnixMilli()}), "ok ok ok ok not_found"},
 	{"Reminders.Cancel", about("edit", nil), "ok ok ok ok ok"}, // It looks only at the caller's own rows.
+	{"Assistants.Answering", of(nil), "ok ok ok not_found not_found"},
+	{"Assistants.Text", about("edit", nil), "not_found not_found not_found not_found not_found"}, // It is no answer.
+	{"Assistants.Receipt", about("edit", nil), "not_found not_found not_found not_found not_found"},
+	{"Assistants.Stop", of(object{"question": 3}), "ok ok ok not_found not_found"},
+	{"Assistants.Grant", of(object{"assistant": "assistant~ask", "scope": "CONVERSATION"}), "not_found not_found not_found not_found not_found"}, // There is none.
 	{"Search.Members", of(object{"words": "kingfisher"}), "ok ok ok not_found not_found"},
 	{"Search.ForgetFrequent", of(nil), "ok ok ok not_found not_found"},
 	{"Modes.SetProtected", of(object{"on": false}), "ok ok denied not_found not_found"},

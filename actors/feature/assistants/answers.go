@@ -82,11 +82,14 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		if len(piece) < len(req.Text) && keepsText(ending) {
 			ending = pb.Generated_TOO_LARGE
 		}
-		if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
-			tx.AsAssistant(a.Assistant, func() {
+		last, _ := parts.Get(tx, pb.AnswerPartKey{Seq: req.Question, Offset: a.LastPart})
+		tx.AsAssistant(a.Assistant, func() {
+			if conversation.RequireContent(tx, plain(last.GetText()+piece)) != nil { // As in end.
+				ending = pb.Generated_BLOCKED
+			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
 				tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
-			})
-		}
+			}
+		})
 		grow(tx, req.Question, a, piece)
 	}
 	if ending != pb.Generated_ENDING_UNSPECIFIED {
@@ -174,7 +177,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
 	}
-	message := &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: shown}}}, ReplyTo: question, Generated: label}
+	message := &pb.MessageSent{Content: plain(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
 		asked := tx.Event(question)
 		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
@@ -196,6 +199,10 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	return seq
 }
 
+func plain(text string) *pb.Content {
+	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+}
+
 func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generated_Ending) *pb.Generated {
 	switch ending {
 	case pb.Generated_SELF_HARM, pb.Generated_NOT_AGREED, pb.Generated_NONE_LEFT, pb.Generated_BUSY:
@@ -209,7 +216,9 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 
 func closeAnswer(tx *entity.Tx, question, answer uint64) {
 	key := pb.OpenAnswerKey{Seq: question}
-	open.Delete(tx, key)
+	if !tx.Planted(entity.AnswerEndsTwice) {
+		open.Delete(tx, key)
+	}
 	forget(tx, question)
 	tx.CancelTold(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
 	tx.EmitUnsigned(&pb.AnswerEnded{Question: question, Answer: answer})

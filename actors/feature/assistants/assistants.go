@@ -51,7 +51,9 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(stillAsked),
 	entity.Query(listUses),
 	entity.Command(audit),
-}}
+
+	entity.Verify(pb.Kind_CONVERSATION, check),
+}, Trial: entity.Trial{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
 	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model")

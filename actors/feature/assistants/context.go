@@ -114,7 +114,9 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 			resp.LeftOut++
 			continue
 		}
-		resp.Name = info.Name
+		if _, here := conversation.Member(v, v.Caller().User); here { // It may have been renamed since they have left.
+			resp.Name = info.Name
+		}
 		resp.Passages = append(resp.Passages, &pb.Passage{
 			Seq: s.Seq, At: s.At, From: people[s.By].GetFirstName(), Own: s.By == v.Caller().User,
 			Text: conversation.Clip(worded(s, people), maxPassageBytes),

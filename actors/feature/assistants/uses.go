@@ -16,6 +16,8 @@ const (
 	maxAsked = 16
 	// maxKeptBytes bounds each of the two texts in the record of a question.
 	maxKeptBytes = 4 << 10
+	// openFor is how long a question counts as open if a failure of the server keeps it from being settled.
+	openFor = maxAnswerTime + time.Minute
 )
 
 var (
@@ -35,6 +37,9 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	}
 	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
 	for key, q := range asked.Scan(tx, nil) {
+		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
+			continue // It was never settled and waits for a sweep, or the clock was far ahead.
+		}
 		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
@@ -106,7 +111,7 @@ func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, gr
 	}
 	uses.Put(tx, useKey(number), use)
 	asked.Put(tx, pb.OpenQuestionKey{Number: number}, &pb.OpenQuestion{
-		ConversationId: req.ConversationId, Question: req.Question, Grants: granted, Until: now.Add(maxAnswerTime + time.Minute).UnixMilli(),
+		ConversationId: req.ConversationId, Question: req.Question, Grants: granted, Until: now.Add(openFor).UnixMilli(),
 	})
 	return number
 }

@@ -97,6 +97,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 		return nil, err
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
+	users = slices.DeleteFunc(users, entity.IsAssistant) // Only who names one adds it.
 	return &pb.VouchResponse{UserIds: users, Cursor: cursor, Acquainted: conversation.TakingPart(v, users)}, nil
 }
 
@@ -115,7 +116,7 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 			continue
 		}
 		m, there := conversation.Member(tx, user)
-		left := m != nil && !there
+		left := m != nil && !there && !entity.IsAssistant(user) // It could not accept an invitation.
 		will := slices.Contains(willing, user)
 		barred := !there && (!amnesty && banned(tx, user) || conversation.Seatable(tx, user) != nil)
 		switch {

@@ -1,0 +1,51 @@
+package assistants
+
+import (
+	"fmt"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// check verifies that each open answer has its question and all of its text, and that no text or receipt has outlived its answer.
+func check(v *entity.View, report func(sentence string)) {
+	for key, a := range open.Scan(v, nil) {
+		if !conversation.Stands(v, key.Seq) {
+			report(fmt.Sprintf("the answer to message %d is open, and there is no such message", key.Seq))
+		}
+		var bytes, last uint32
+		for at, part := range parts.Scan(v, pb.AnswerPartBySeq(key.Seq)) {
+			bytes, last = bytes+uint32(len(part.Text)), at.Offset
+		}
+		if bytes != a.Bytes || last != a.LastPart {
+			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, and its row says %d and %d", key.Seq, bytes, last, a.Bytes, a.LastPart))
+		}
+	}
+	var next pb.AnswerPartKey
+	for key, part := range parts.Scan(v, nil) {
+		if key.Seq != next.Seq {
+			next = pb.AnswerPartKey{Seq: key.Seq}
+			if !open.Has(v, pb.OpenAnswerKey{Seq: key.Seq}) && !labelAt(v, key.Seq).GetMore() {
+				report(fmt.Sprintf("message %d has the text of an answer, and is neither an open question nor a long answer", key.Seq))
+			}
+		}
+		if key != next {
+			report(fmt.Sprintf("the text of the answer at message %d has a part at %d, and the one before ends at %d", key.Seq, key.Offset, next.Offset))
+		}
+		next.Offset = key.Offset + uint32(conversation.UTF16Units(part.Text))
+	}
+	for key := range receipts.Scan(v, nil) {
+		if !open.Has(v, pb.OpenAnswerKey(key)) && labelAt(v, key.Seq) == nil {
+			report(fmt.Sprintf("message %d has a receipt, and is neither an open question nor an answer", key.Seq))
+		}
+	}
+}
+
+// labelAt returns the label of a generated message, or nil.
+func labelAt(v *entity.View, seq uint64) *pb.Generated {
+	if !conversation.Stands(v, seq) {
+		return nil
+	}
+	return v.Event(seq).Body.(*pb.MessageSent).Generated
+}

@@ -1,0 +1,194 @@
+package feature_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/sim"
+)
+
+const assistant = entity.AssistantPrefix + "ask"
+
+func (s *server) hire(profile string) {
+	policy, _ := entity.Profile(profile)
+	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
+	s.Policy(policy)
+}
+
+// serverCalls makes a call of the server itself, which must succeed.
+func serverCalls[Resp proto.Message](s *server, who entity.Caller, req proto.Message) Resp {
+	s.t.Helper()
+	call, refused := s.reg.OwnCall(who, req)
+	if refused != nil {
+		s.t.Fatal(refused)
+	}
+	out, err := s.Call(call)
+	if err != nil || out.Err != nil {
+		s.t.Fatalf("%s: %v %v %s", call.Method.Name, err, out.Err, out.Bound)
+	}
+	return out.Reply.(Resp)
+}
+
+// answer writes the first piece of an answer.
+func (s *server) answer(in, question uint64, text string, ending pb.Generated_Ending) {
+	s.t.Helper()
+	serverCalls[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: in, Question: question})
+	serverCalls[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
+		ConversationId: in, Question: question, Attempt: 1, Text: text, Ending: ending, Receipt: &pb.AnswerReceipt{Model: "small"},
+	})
+}
+
+func mentioning(id string) *pb.Content {
+	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "@", Entities: []*pb.TextEntity{{Type: "mention", Length: 1, Value: id}}}}}
+}
+
+// verified returns a copy of the store for Verify.
+func (s *server) verified(conversation uint64) recounted {
+	rows := s.Rows().Clone()
+	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.StampRow(1_000_000, entity.Moment{At: time.Now()})})
+	return recounted{s.t, rows, s.reg, entity.Conversation(1, conversation)}
+}
+
+// Its rows would be a list of who talks to it, and all of them would have to pass through one entity.
+func TestNoCallGivesAnAssistantRows(t *testing.T) {
+	for _, who := range []entity.Caller{caller(1, ann), entity.KeyCaller(1, "shop", "")} {
+		s := newStreet(t)
+		do[*pb.OpenDirectResponse](s.server, caller(1, ann), "Directs.Open", &pb.OpenDirectRequest{UserId: assistant})
+		do[*pb.InviteResponse](s.server, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: s.team, UserIds: []string{assistant}})
+		for _, m := range s.reg.Methods() {
+			fields := m.New().ProtoReflect().Descriptor().Fields()
+			one, many := fields.ByName("user_id"), fields.ByName("user_ids")
+			if one == nil && many == nil || m.Admits(who) != nil {
+				continue
+			}
+			req := s.about(m, s.team).ProtoReflect()
+			if one != nil {
+				req.Set(one, protoreflect.ValueOfString(assistant))
+			} else {
+				req.Mutable(many).List().Set(0, protoreflect.ValueOfString(assistant))
+			}
+			if _, refused := s.try(who, m.Name, req.Interface()); refused != nil && refused.Code == entity.Internal {
+				t.Errorf("%s: %v", m.Name, refused)
+			}
+			for key := range s.keys() {
+				if entity.RefOfKey([]byte(key)).OfAssistant() {
+					table, _ := s.reg.TableOf([]byte(key))
+					t.Fatalf("after %s the assistant has a row of the table %s", m.Name, table)
+				}
+			}
+		}
+		if got := s.verified(s.team).verify(); got != "" {
+			t.Errorf("Verify = %s, want nothing", got)
+		}
+	}
+}
+
+func (s *server) keys() map[string][]byte {
+	all := map[string][]byte{}
+	if err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
+		all[string(key)] = val
+		return true
+	}); err != nil {
+		s.t.Fatal(err)
+	}
+	return all
+}
+
+func TestATalkWithAnAssistantGoesWithThePersonAlsoWhereMessagesStay(t *testing.T) {
+	s, me := newServer(t), caller(1, ann)
+	s.hire("kaliu")
+	talk := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
+	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
+		s.answer(talk, s.send(me, talk, "a secret"), strings.Repeat("a secret", 2000), ending)
+	}
+	serverCalls[*pb.EraseAccountResponse](s, me, &pb.EraseAccountRequest{})
+	for key, val := range s.keys() {
+		if strings.Contains(string(val), "a secret") {
+			table, _ := s.reg.TableOf([]byte(key))
+			t.Fatalf("a row of the table %s still has the talk", table)
+		}
+	}
+}
+
+func TestVerifyFindsEachMissingRowOfAnAnswer(t *testing.T) {
+	s, me := newServer(t), caller(1, ann)
+	s.hire("dev")
+	talk := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
+	s.answer(talk, s.send(me, talk, "why?"), strings.Repeat("because ", 150), 0)
+	if got := s.verified(talk).verify(); got != "" {
+		t.Fatalf("Verify = %s, want nothing", got)
+	}
+	removed := 0
+	for key := range s.keys() {
+		if table, _ := s.reg.TableOf([]byte(key)); table == "OpenAnswer" || table == "AnswerPart" {
+			r := s.verified(talk)
+			if r.rows.Commit([]entity.Write{{Key: []byte(key)}}); !strings.Contains(r.verify(), "answer") {
+				t.Errorf("Verify = %q without a row of the table %s", r.verify(), table)
+			}
+			removed++
+		}
+	}
+	if removed != 4 {
+		t.Errorf("the answer has %d rows, want its own and three parts", removed)
+	}
+}
+
+func TestAGroupWaitsForAtMost32AnswersAndKeepsNothingOfThemWhenTheyExpire(t *testing.T) {
+	s, owner := newServer(t), caller(1, ann)
+	s.hire("dev")
+	team := s.openGroup(owner)
+	do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
+	do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 86400})
+	for i := range 32 {
+		who := caller(1, fmt.Sprint("user", i/4))
+		do[*pb.JoinResponse](s, who, "Groups.Join", &pb.JoinRequest{ConversationId: team})
+		seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
+		s.answer(team, seq, strings.Repeat("a secret", 16<<10), 0)
+	}
+	if _, refused := s.try(owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}); refused == nil || refused.Code != entity.TooLarge {
+		t.Errorf("the 33rd question gets %v, want too_large", refused)
+	}
+	for range 2 { // The answers that have failed meanwhile stay for a day, too.
+		if err := s.Advance(25 * time.Hour); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for key, val := range s.keys() {
+		if table, _ := s.reg.TableOf([]byte(key)); strings.Contains(string(val), "a secret") || strings.Contains(table, "Answer") {
+			t.Fatalf("a row of the table %s has stayed", table)
+		}
+	}
+}
+
+func TestAPersonHasAtMost20GrantsAnd16OpenQuestions(t *testing.T) {
+	s, me := newServer(t), caller(1, ann)
+	s.hire("dev")
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
+	for n := uint64(1); n <= 21; n++ {
+		_, refused := s.try(me, "Assistants.Grant", &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: n, Seconds: 3600})
+		if (refused != nil) != (n > 20) {
+			t.Errorf("grant %d gets %v", n, refused)
+		}
+	}
+	admit := func() pb.Generated_Ending {
+		return serverCalls[*pb.AdmitQuestionResponse](s, me, &pb.AdmitQuestionRequest{Assistant: assistant}).Refusal
+	}
+	for n := 1; n <= 17; n++ {
+		if got := admit(); (got == pb.Generated_BUSY) != (n > 16) {
+			t.Errorf("question %d gets %v", n, got)
+		}
+	}
+	if err := s.Advance(32 * time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	if got := admit(); got != 0 {
+		t.Errorf("after the longest time of an answer, a question gets %v", got)
+	}
+}
