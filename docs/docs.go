@@ -3,7 +3,8 @@
 //
 // The reference joins the methods and the policy of the running server with the comments and effects
 // that `make generate` writes into facts/. Each page is written as Markdown, and served as that and as
-// HTML. A block of code in a guide that names a file is run by test/docs.
+// HTML. A block of code in a guide that names a file is run by test/docs, or by
+// test/clients if it needs a model.
 package docs
 
 import (
@@ -80,6 +81,7 @@ func (s *site) pages() []page {
 		guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),
 		guide("assistants", "Models that answer in conversations: what they read, how answers stream, and who reviews them."),
 		guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
+		guide("ai", "Assistants for programs that speak the OpenAI API."),
 		{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
 		{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
 		{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},

@@ -2304,6 +2304,7 @@ type AdmitQuestionRequest struct {
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it comes through the AI API. Otherwise a repeated request is not counted again.
 	Question       uint64                 `protobuf:"varint,3,opt,name=question,proto3" json:"question,omitempty"`
 	InGroup        bool                   `protobuf:"varint,4,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
+	WithTools      bool                   `protobuf:"varint,5,opt,name=with_tools,json=withTools,proto3" json:"with_tools,omitempty"` // Through the AI API: it may read messages. Otherwise it uses no grant.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2362,6 +2363,13 @@ func (x *AdmitQuestionRequest) GetQuestion() uint64 {
 func (x *AdmitQuestionRequest) GetInGroup() bool {
 	if x != nil {
 		return x.InGroup
+	}
+	return false
+}
+
+func (x *AdmitQuestionRequest) GetWithTools() bool {
+	if x != nil {
+		return x.WithTools
 	}
 	return false
 }
@@ -3821,12 +3829,14 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"[\n" +
 	"\aUseItem\x12'\n" +
 	"\x03use\x18\x01 \x01(\v2\x15.kith.v1.AssistantUseR\x03use\x12'\n" +
-	"\x05texts\x18\x02 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\x94\x01\n" +
+	"\x05texts\x18\x02 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\xb3\x01\n" +
 	"\x14AdmitQuestionRequest\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x03 \x01(\x04R\bquestion\x12\x19\n" +
-	"\bin_group\x18\x04 \x01(\bR\ainGroup\"\x9e\x01\n" +
+	"\bin_group\x18\x04 \x01(\bR\ainGroup\x12\x1d\n" +
+	"\n" +
+	"with_tools\x18\x05 \x01(\bR\twithTools\"\x9e\x01\n" +
 	"\x15AdmitQuestionResponse\x123\n" +
 	"\arefusal\x18\x01 \x01(\x0e2\x19.kith.v1.Generated.EndingR\arefusal\x12\x10\n" +
 	"\x03use\x18\x02 \x01(\x04R\x03use\x12\x16\n" +

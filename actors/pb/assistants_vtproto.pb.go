@@ -760,6 +760,7 @@ func (m *AdmitQuestionRequest) CloneVT() *AdmitQuestionRequest {
 	r.ConversationId = m.ConversationId
 	r.Question = m.Question
 	r.InGroup = m.InGroup
+	r.WithTools = m.WithTools
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3201,6 +3202,16 @@ func (m *AdmitQuestionRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WithTools {
+		i--
+		if m.WithTools {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.InGroup {
 		i--
 		if m.InGroup {
@@ -5201,6 +5212,9 @@ func (m *AdmitQuestionRequest) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Question))
 	}
 	if m.InGroup {
+		n += 2
+	}
+	if m.WithTools {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -10432,6 +10446,26 @@ func (m *AdmitQuestionRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.InGroup = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WithTools", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.WithTools = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -24,6 +24,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature/translations"
 	"kith/actors/host"
+	"kith/gateway/aiapi"
 	"kith/gateway/assist"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
@@ -248,6 +249,7 @@ func (n *node) wire(registry *entity.Registry, hub *session.Hub) error {
 		Policy: n.host.Policy, Now: steady, Metrics: n.metrics, Log: n.log, Page: page,
 		Exporter: exporter{n}, Desk: n.desk, Tenant: n.host.Tenant, Docs: n.config.docs(registry), Depot: n.depot, Sites: n.sites,
 		Desks: map[string]httpapi.Desk{"Translations": n.translations, "Processors": registrar{n}}, Register: n.register,
+		AI: &aiapi.API{Worker: n.assist, Now: n.host.Now, Log: n.log},
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)

@@ -247,10 +247,7 @@ func (a *answer) settle() {
 		return
 	}
 	a.outcome.Ending = cmp.Or(a.outcome.Ending, pb.Generated_STOPPED)
-	name := a.assistant.Item.UserId
-	a.w.metrics.endings.WithLabelValues(name, strings.ToLower(a.outcome.Ending.String())).Inc()
-	a.w.metrics.tokens.WithLabelValues(name, "read").Add(float64(a.outcome.PromptTokens))
-	a.w.metrics.tokens.WithLabelValues(name, "written").Add(float64(a.outcome.AnswerTokens))
+	a.w.Count(a.assistant, &a.outcome)
 	if a.use == 0 {
 		return
 	}

@@ -22,6 +22,8 @@ type Config struct {
 	URL string `koanf:"url"`
 	// Model is that server's name for the model.
 	Model string `koanf:"model"`
+	// EmbeddingModel is its name for the model that answers /v1/embeddings of the AI API. Default: there is none.
+	EmbeddingModel string `koanf:"embedding_model"`
 	// KeyFile has the key for that server, and only its owner can read it (mode 0600). Default: no key is sent.
 	KeyFile string `koanf:"key_file"`
 	// Name is what people call the assistant, and About what its card says. Default: the name of its section, and nothing.
@@ -91,6 +93,9 @@ func (c Config) Serves(tenant string) bool {
 
 // Connections returns how many it may have open.
 func (c Config) Connections() int { return cmp.Or(c.MaxStreams, defaultStreams) }
+
+// Context returns how many bytes of messages it is shown for one question.
+func (c Config) Context() int { return int(cmp.Or(c.ContextBytes, defaultContext)) }
 
 // Item returns what people are told about the assistant of a name.
 func (c Config) Item(name string) *pb.AssistantItem {

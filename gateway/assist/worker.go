@@ -149,6 +149,13 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 // Reviewer returns the reviewer of a tenant.
 func (w *Worker) Reviewer(t entity.Tenant) *review.Reviewer { return w.reviewers[w.tenants[t]] }
 
+// Count adds an answer that has ended to the metrics.
+func (w *Worker) Count(a *Assistant, outcome *pb.AssistantUse) {
+	w.metrics.endings.WithLabelValues(a.Item.UserId, strings.ToLower(outcome.Ending.String())).Inc()
+	w.metrics.tokens.WithLabelValues(a.Item.UserId, "read").Add(float64(outcome.PromptTokens))
+	w.metrics.tokens.WithLabelValues(a.Item.UserId, "written").Add(float64(outcome.AnswerTokens))
+}
+
 // Wants implements host.Follower.
 func (w *Worker) Wants(entity.Tenant) bool { return true }
 
@@ -260,10 +267,10 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "kith_assistant_answers_open", Help: "Answers in conversations that are being written, or wait for room at their model.",
 		}),
 		endings: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_assistant_answers_total", Help: "Answers in conversations, by how they ended.",
+			Name: "kith_assistant_answers_total", Help: "Answers in conversations and through the AI API, by how they ended.",
 		}, []string{"assistant", "ending"}),
 		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_assistant_tokens_total", Help: "Tokens that models have read and written for answers in conversations.",
+			Name: "kith_assistant_tokens_total", Help: "Tokens that models have read and written for assistants.",
 		}, []string{"assistant", "way"}),
 	}
 	return m, errors.Join(r.Register(m.open), r.Register(m.endings), r.Register(m.tokens))

@@ -41,6 +41,8 @@ func (d *Door) received(next step) step {
 		c, most := x.ctx.Conn().(*conn), wire.MaxMessageBytes
 		if x.route.method.Open {
 			most = maxOpenBytes
+		} else if x.route.ai {
+			most = maxInquiryBytes
 		}
 		if err := c.SetReadDeadline(time.Now().Add(d.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just closed to make room for another.

@@ -24,6 +24,8 @@
 // Files are not methods. They come by tus (uploads.go) and leave with ranges (downloads.go), also for
 // players that have a link instead of a token (links.go).
 //
+// The AI API (ai.go) has the same wrappers, but speaks the OpenAI API, and its answers may stream.
+//
 // The Door also serves the files of the web client (page.go), with a content security policy
 // that allows connections only to this server.
 //

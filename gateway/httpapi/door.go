@@ -40,6 +40,7 @@ type Deps struct {
 	Docs      Docs          // nil: there is no documentation
 	Depot     *files.Depot  // nil: there are no files
 	Sites     func() []Site // nil: public tribes have no pages
+	AI        AI            // nil: there is no AI API
 
 	Desks    map[string]Desk                         // by the name of the service that each answers
 	Register func(entity.Tenant) processors.Register // for its page, which needs Sites; nil: there is none
@@ -72,6 +73,7 @@ type Door struct {
 	documents     sync.Map // *route by path; see documenting
 	showcase      *route   // for all paths below its own; nil: there is none
 	nowhere       *route   // for requests that match no route
+	inquiries     inquiries
 	chain         step
 	server        *server
 }
@@ -110,6 +112,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 		d.addUploads()
 		d.addDownloads()
 	}
+	d.addAI(deps.AI)
 	if deps.Sites != nil {
 		d.addShowcase(deps.Sites, deps.Page != nil)
 	}
@@ -190,4 +193,8 @@ func (d *Door) Serve(ln net.Listener) error { return d.server.serve(ln) }
 
 // Shutdown accepts no more connections and waits for the requests in progress. When ctx
 // ends, it closes the connections that are still open and returns an error.
-func (d *Door) Shutdown(ctx context.Context) error { return d.server.shutdown(ctx) }
+// Answers of models are ended at once, because they may take half an hour.
+func (d *Door) Shutdown(ctx context.Context) error {
+	d.inquiries.end(entity.Errorf(entity.Overloaded, "the server is stopping; try again"))
+	return d.server.shutdown(ctx)
+}

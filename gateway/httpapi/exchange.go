@@ -24,6 +24,7 @@ type exchange struct {
 	lease   auth.Lease      // of the caller's token
 	body    []byte          // set by received; reused for other requests, so do not keep it
 	allowed func() *problem // checks a server key again; nil: there is none
+	scopes  []pb.Op_Scope   // of a server key
 	begun   bool            // its command may have taken effect
 	place   *pb.FilePlace   // set by linked
 }
@@ -63,7 +64,9 @@ func (d *Door) answered(next step) step {
 	return func(x *exchange) *problem {
 		if p := next(x); p != nil {
 			p.Instance = fmt.Sprintf("%016x", rand.Uint64())
-			p.write(x.ctx)
+			if p.write(x.ctx); x.route.ai {
+				p.rewriteForAI(x.ctx)
+			}
 			p.log(d.log, x.route.name)
 		}
 		return nil

@@ -34,6 +34,7 @@ func (d *Door) keyed(x *exchange, tenant string, hash []byte, next step) *proble
 	if !slices.Contains(key.Scopes, scope) {
 		return refuse(entity.Denied, "this needs a key with the scope %s", ScopeName(scope))
 	}
+	x.scopes = key.Scopes
 	x.allowed = func() *problem {
 		_, _, p := d.serverKey(x, tenant, hash)
 		return p

@@ -32,6 +32,8 @@ type problem struct {
 	retryAfter time.Duration
 	allow      string // the HTTP methods of the resource
 	challenge  string // the value of WWW-Authenticate
+	param      string // in the AI API: the field of the request that is wrong
+	final      bool   // in the AI API: clients must not try again, whatever the status suggests
 	hangUp     bool   // close the connection: the data after the request cannot be trusted
 }
 

@@ -22,6 +22,7 @@ type route struct {
 	serve   step
 	below   bool        // it also has the paths with one more part
 	options [][2]string // header fields of the response to OPTIONS
+	ai      bool        // it belongs to the AI API, which has larger bodies, and errors in its own form
 	latency prometheus.Observer
 
 	method    *entity.Method               // nil for a page

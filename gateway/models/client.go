@@ -132,6 +132,9 @@ func New(e Endpoint, l Limits) (*Client, error) {
 	return c, nil
 }
 
+// Limits returns the limits of the client, with their defaults.
+func (c *Client) Limits() Limits { return c.limits }
+
 // Close closes the idle connections. Requests in progress end with their contexts.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 

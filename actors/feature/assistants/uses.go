@@ -81,7 +81,7 @@ func questionsLeft(v entity.Viewer) int {
 // useGrants returns the grants for a question, and uses up those that are for one. These are made for a question in a conversation.
 func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest) []*pb.Grant {
 	all := slices.DeleteFunc(validGrants(tx), func(g *pb.Grant) bool {
-		return g.Assistant != a.UserId || !slices.Contains(a.Scopes, g.Scope) || g.Once && req.ConversationId == 0 ||
+		return g.Assistant != a.UserId || !slices.Contains(a.Scopes, g.Scope) || req.ConversationId == 0 && !forTools(g, req) ||
 			req.InGroup && g.ConversationId != req.ConversationId || g.Scope == pb.Grant_AREA && user.Minor(tx)
 	})
 	for _, g := range all {
@@ -91,6 +91,11 @@ func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest)
 		}
 	}
 	return all
+}
+
+// forTools reports whether a question through the AI API uses a grant. Its tools only read messages.
+func forTools(g *pb.Grant, req *pb.AdmitQuestionRequest) bool {
+	return req.WithTools && !g.Once && (g.Scope == pb.Grant_CONVERSATION || g.Scope == pb.Grant_MESSAGES)
 }
 
 // record counts a question and begins its record. It returns its number, which is the time, unless another one has that.

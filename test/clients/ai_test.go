@@ -1,0 +1,78 @@
+package clients
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"kith/gateway/models/standin"
+)
+
+// withAssistant starts a server whose assistant is the stand-in. It returns the variables of a program that asks as somebody
+// whose group has a message about a ferry.
+func withAssistant(t *testing.T) (s *server, model *standin.Server, env []string) {
+	requireNode(t)
+	model = standin.New()
+	provider := httptest.NewServer(model)
+	t.Cleanup(provider.Close)
+	s = startWith(t, fmt.Sprintf("[assistants.sage]\nurl = %q\nmodel = \"big\"\nembedding_model = \"small\"\nprovider = \"Acme\"\n"+
+		"[tenants.plain.review.rules.spam]\nwords = [\"miracle pills\"]\n", provider.URL+"/v1"))
+	people := s.people(plain, "ann", "bob")
+	ann, bob := people[0], people[1]
+	bob.post(t, "Profiles.Change", object{"first_name": "Bob"})
+	group := ann.group(t, nil, bob)
+	bob.say(t, group, "When does the ferry leave? It does at nine.")
+	return s, model, append(environment(), "KITH="+s.url(""), "TOKEN="+ann.token(t, "tool"), "STRANGER="+bob.token(t, "tool"), fmt.Sprint("CHAT=", group), "MODEL=sage")
+}
+
+func runIn(t *testing.T, env []string, program string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Env = env
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", program, err, out)
+	}
+	return string(out)
+}
+
+// The cases are in npm/ai.mjs. Some of them leave endless answers, which must end at the model too.
+func TestTheSDKsForModelsAskAnAssistant(t *testing.T) {
+	t.Parallel()
+	_, model, env := withAssistant(t)
+	runIn(t, env, "node", "--test", "--test-reporter=tap", "npm/ai.mjs")
+	until(t, func() error {
+		if open := model.Open(); open > 0 {
+			return fmt.Errorf("%d requests are still open at the model", open)
+		}
+		return nil
+	})
+	for _, r := range model.Requests() {
+		if left := regexp.MustCompile(`(?i)canary|stainless|bearer|(ann|bob)-\d|miracle`).FindString(r.String()); left != "" {
+			t.Errorf("%q has left in %s", left, r)
+		}
+	}
+}
+
+func TestTheGuideToTheAIAPIWorksAsPrinted(t *testing.T) {
+	t.Parallel()
+	s, _, env := withAssistant(t)
+	_, _, guide := get(t, s.url("/docs/ai.md"))
+	script := ""
+	for _, block := range regexp.MustCompile("(?ms)^```(sh|js) \\S+\n(.*?)^```$").FindAllStringSubmatch(string(guide), -1) {
+		if block[1] == "sh" {
+			runIn(t, env, "bash", "-ec", block[2])
+		} else {
+			script += block[2]
+		}
+	}
+	out := runIn(t, env, "node", "--input-type=module", "--eval", script)
+	for _, want := range []string{"I was given none to read", "It does at nine.” [1]", "search_messages", "MESSAGES"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("it printed %s, want %q in it", out, want)
+		}
+	}
+}
