@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
 	"kith/gateway/client"
@@ -311,4 +310,4 @@ func together(ctx context.Context, n int, do func(ctx context.Context, i int) er
 	return context.Cause(ctx)
 }
 
-var messageSent = proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
+var messageSent = numberOf(&pb.MessageSent{})

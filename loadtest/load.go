@@ -17,30 +17,32 @@ import (
 
 // A Plan describes a load.
 type Plan struct {
-	Kind        string   // as the report names it
-	Users       int      // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
-	Members     int      // of the group, all online; or of the tribe
-	Online      int      // of the tribe's members
-	Posts       int      // whose cost is measured, and as many messages and comments
-	Comments    int      // a minute, in the busy thread
-	Senders     int      // members who send
-	Connections int      // for an idle load
-	InFlight    int      // per sender
-	Size        int      // bytes of text, or of a document
-	Pictures    bool     // for a load with files: they are pictures, not documents
-	Width       int      // of these, in pixels
-	Stored      int      // files that are uploaded first
-	Cities      int      // for a load of people nearby
-	Stadium     int      // of its users, those who are in one cell
-	Finds       int      // lists that it asks for, of each kind
-	Moves       int      // people who move
-	Messages    int      // for a load of search
-	Chats       int      // in which they are
-	Logs        []string // files of IRC with their texts
-	Searches    int      // of each kind
-	Dir         string   // below which its store is; empty for the folder for temporary files
-	InMemory    bool     // its store's files are in memory
-	CacheBytes  int64    // of its store
+	Kind        string        // as the report names it
+	Users       int           // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
+	Members     int           // of the group, all online; or of the tribe
+	Online      int           // of the tribe's members
+	Posts       int           // whose cost is measured, and as many messages and comments
+	Comments    int           // a minute, in the busy thread
+	Senders     int           // members who send
+	Connections int           // for an idle load
+	InFlight    int           // per sender
+	Size        int           // bytes of text, or of a document
+	Pictures    bool          // for a load with files: they are pictures, not documents
+	Width       int           // of these, in pixels
+	Stored      int           // files that are uploaded first
+	Cities      int           // for a load of people nearby
+	Stadium     int           // of its users, those who are in one cell
+	Finds       int           // lists that it asks for, of each kind
+	Moves       int           // people who move
+	Messages    int           // for a load of search
+	Chats       int           // in which they are
+	Logs        []string      // files of IRC with their texts
+	Searches    int           // of each kind
+	Pieces      int           // of a long answer of an assistant
+	Pace        time.Duration // between two of them
+	Dir         string        // below which its store is; empty for the folder for temporary files
+	InMemory    bool          // its store's files are in memory
+	CacheBytes  int64         // of its store
 	Duration    time.Duration
 	Warmup      time.Duration // before the measurement
 	Codec       talk.Codec

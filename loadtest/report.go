@@ -45,6 +45,8 @@ type Report struct {
 	Search *SearchReport `json:"search,omitempty"` // the same for a load of search
 	Tribe  *TribeReport  `json:"tribe,omitempty"`  // the same for a load of a tribe
 
+	Assistant *AssistantReport `json:"assistant,omitempty"` // only of a load of answers, which has none of the above
+
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
 	Echo       *Report    `json:"echo,omitempty"` // the same load on a bare echo server, if requested
@@ -76,6 +78,8 @@ type Parameters struct {
 	Messages    int     `json:"messages,omitempty"`
 	Chats       int     `json:"chats,omitempty"`
 	Searches    int     `json:"searches,omitempty"`
+	Pieces      int     `json:"pieces,omitempty"`
+	PaceS       float64 `json:"pace_s,omitempty"`
 	InMemory    bool    `json:"in_memory,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
 	WarmupS     float64 `json:"warmup_s"`
@@ -94,7 +98,7 @@ type Versions struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
-		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches,
+		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(),
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
@@ -130,13 +134,18 @@ func (p Plan) String() string {
 	add("stadium", q.Stadium)
 	add("finds", q.Finds)
 	add("moves", q.Moves)
+	add("pieces", q.Pieces)
 	if q.InMemory {
 		parts = append(parts, "in-memory")
 	}
 	if q.DurationS != 0 {
 		parts = append(parts, fmt.Sprint("duration=", p.Duration))
 	}
-	parts = append(parts, fmt.Sprint("warmup=", p.Warmup))
+	if p.Pace != 0 {
+		parts = append(parts, fmt.Sprint("pace=", p.Pace))
+	} else {
+		parts = append(parts, fmt.Sprint("warmup=", p.Warmup))
+	}
 	return fmt.Sprintf("%s [%s]", p.Kind, strings.Join(parts, " "))
 }
 
@@ -254,6 +263,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	}
 	if r.Tribe != nil {
 		r.Tribe.rows(row)
+	}
+	if r.Assistant != nil {
+		r.Assistant.rows(row)
 	}
 	if r.Rate != nil {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)

@@ -9,7 +9,9 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"kith/gateway/httpapi"
@@ -121,33 +123,49 @@ func (s *Server) page(ctx context.Context, path string, making time.Duration) (b
 const (
 	metricCPU    = "process_cpu_seconds_total"
 	metricRSS    = "process_resident_memory_bytes"
+	metricHeap   = "go_memstats_heap_alloc_bytes"
+	metricStacks = "go_memstats_stack_inuse_bytes"
 	metricFsyncs = "kith_storage_wal_fsync_seconds_count"
 )
 
-// scrape reads the metrics of a server.
+// scrape reads the usage of a server from its metrics.
 func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
-	text, err := s.page(ctx, "/metrics", 0)
-	if err != nil {
-		return u, err
-	}
-	values := map[string]float64{metricCPU: -1, metricRSS: -1, metricFsyncs: -1}
-	for line := range bytes.Lines(text) {
-		name, value, _ := bytes.Cut(bytes.TrimSpace(line), []byte{' '})
-		if _, wanted := values[string(name)]; wanted {
-			if values[string(name)], err = strconv.ParseFloat(string(value), 64); err != nil {
-				return u, fmt.Errorf("the metric %s of %s is %q, which is not a number", name, s.Internal, value)
-			}
-		}
-	}
-	for name, v := range values {
-		if v < 0 {
-			return u, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", s.Internal, name)
-		}
-	}
+	values, err := s.metrics(ctx, metricCPU, metricRSS, metricFsyncs)
 	return Usage{
 		CPU: time.Duration(values[metricCPU] * float64(time.Second)),
 		RSS: uint64(values[metricRSS]), Fsyncs: uint64(values[metricFsyncs]),
-	}, nil
+	}, err
+}
+
+// liveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes.
+func (s *Server) liveBytes(ctx context.Context) (float64, error) {
+	if _, err := s.page(ctx, "/debug/pprof/heap?gc=1", 0); err != nil {
+		return 0, fmt.Errorf("make the server collect its garbage: %w", err)
+	}
+	values, err := s.metrics(ctx, metricHeap, metricStacks)
+	return values[metricHeap] + values[metricStacks], err
+}
+
+// metrics reads some metrics of a server.
+func (s *Server) metrics(ctx context.Context, names ...string) (map[string]float64, error) {
+	text, err := s.page(ctx, "/metrics", 0)
+	if err != nil {
+		return nil, err
+	}
+	values := map[string]float64{}
+	for line := range strings.Lines(string(text)) {
+		if name, value, _ := strings.Cut(strings.TrimSpace(line), " "); slices.Contains(names, name) {
+			if values[name], err = strconv.ParseFloat(value, 64); err != nil {
+				return nil, fmt.Errorf("the metric %s of %s is %q, which is not a number", name, s.Internal, value)
+			}
+		}
+	}
+	for _, name := range names {
+		if _, ok := values[name]; !ok {
+			return nil, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", s.Internal, name)
+		}
+	}
+	return values, nil
 }
 
 // clockTick is the unit of times in /proc/*/stat: USER_HZ, which is 100 on all

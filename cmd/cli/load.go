@@ -20,14 +20,15 @@ import (
 
 // LoadCmd is the load tool.
 type LoadCmd struct {
-	Direct LoadDirectCmd `cmd:"" help:"Pairs of users who write to each other."`
-	Group  LoadGroupCmd  `cmd:"" help:"One group in which some members write and all receive."`
-	Idle   LoadIdleCmd   `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
-	Files  LoadFilesCmd  `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
-	Nearby LoadNearbyCmd `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
-	Tribe  LoadTribeCmd  `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
-	Search LoadSearchCmd `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
-	Echo   LoadEchoCmd   `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
+	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
+	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
+	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
+	Files     LoadFilesCmd     `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
+	Nearby    LoadNearbyCmd    `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
+	Tribe     LoadTribeCmd     `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
+	Search    LoadSearchCmd    `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
+	Assistant LoadAssistantCmd `cmd:"" help:"People who ask an assistant, and whose answers all stream at once."`
+	Echo      LoadEchoCmd      `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
 }

@@ -1,0 +1,345 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/client"
+	"kith/gateway/models/standin"
+)
+
+const (
+	// AssistantName is the assistant that the server of such a load must have, with the stand-in as its model.
+	AssistantName = "load"
+	// MaxPieces bounds the pieces of an answer, so that its message has all of it.
+	MaxPieces = 800
+	// maxUnsignalled bounds the end of an answer that comes only with its message, in bytes: the 200 characters that the review
+	// holds back, and what has come since the last signal.
+	maxUnsignalled = 1 << 10
+	// dialers is the number of people who connect at once.
+	dialers = 32
+)
+
+// An assistantLoad is a load of answers in progress. Each person has a goroutine: the server does much more for a piece than they do.
+type assistantLoad struct {
+	plan   Plan
+	server *Server
+	model  *standin.Server
+	askers []*asker
+	run    uint32
+}
+
+// An asker is a person with a direct conversation with the assistant.
+type asker struct {
+	*client.Client
+	name         string
+	conversation uint64
+	questions    []uint64 // their seqs
+	answers      []string
+
+	mu      sync.Mutex // guards the field below
+	hearing *hearing
+}
+
+// A hearing is what a person has received since their last question.
+type hearing struct {
+	asked    time.Time
+	first    time.Duration // until the first piece
+	pieces   []*pb.AnswerPiece
+	messages []*pb.MessageSent // of the assistant
+	ended    chan struct{}     // closed by AnswerEnded
+	ends     int
+}
+
+// A volley is one question of each person, all at once.
+type volley struct {
+	cpu     time.Duration
+	signals int
+	most    int // requests that were open at the model at once
+	first   *hdrhistogram.Histogram
+}
+
+// Assistant measures answers that stream at once, each in a direct conversation. Everybody asks three times: for an endless
+// answer, which is stopped when the memory was read; for a short one; and for a long one. The difference between the
+// last two is the cost of the pieces.
+func Assistant(ctx context.Context, s *Server, p Plan, model *standin.Server) (*Report, error) {
+	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
+	defer l.close()
+	shown := p.Progress.running("connecting", joinTimeout, nil)
+	if err := l.all(ctx, dialers, shown, l.meet); err != nil {
+		return nil, err
+	}
+	r := &AssistantReport{Streams: p.Users, Pieces: p.Pieces}
+	if err := l.weigh(ctx, r); err != nil {
+		return nil, err
+	}
+	short, err := l.volley(ctx, "short answers", 0)
+	if err != nil {
+		return nil, err
+	}
+	profiled := make(chan error, 1)
+	go func() { profiled <- l.profile(ctx) }() // It ends with the profile.
+	long, err := l.volley(ctx, "long answers", p.Pieces)
+	if err = errors.Join(err, <-profiled); err != nil {
+		return nil, err
+	}
+	if err := l.all(ctx, dialers, func() {}, l.reread); err != nil {
+		return nil, err
+	}
+	p.Progress.clear()
+	r.compare(short, long)
+	report := &Report{Parameters: p.parameters(), Assistant: r}
+	report.Versions, err = versions(ctx, s)
+	return report, err
+}
+
+// all does something for each person, for so many at once. Meanwhile it calls look again and again.
+func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do func(ctx context.Context, n int) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(atOnce)
+	done := make(chan error, 1)
+	go func() { // It ends with the last person, or with the first error.
+		for n := 0; n < len(l.askers) && ctx.Err() == nil; n++ {
+			group.Go(func() error {
+				if err := do(ctx, n); err != nil {
+					return fmt.Errorf("%s: %w", userName(n), err)
+				}
+				return nil
+			})
+		}
+		done <- errors.Join(ctx.Err(), group.Wait())
+	}()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(showEvery):
+			look()
+		}
+	}
+}
+
+// meet connects a person, who agrees and opens the conversation.
+func (l *assistantLoad) meet(ctx context.Context, n int) error {
+	a := &asker{name: userName(n), hearing: &hearing{ended: make(chan struct{})}}
+	token, err := l.server.Token(a.name)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	if a.Client, err = client.Dial(ctx, client.Config{
+		URL: l.server.URL, Token: token, App: "kith load", Signal: a.hear, Event: func(_ string, e *pb.Event) { a.hear(e) },
+	}); err != nil {
+		return err
+	}
+	l.askers[n] = a
+	opened := &pb.OpenDirectResponse{}
+	err = errors.Join(
+		a.Call(ctx, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1}, &pb.GiveConsentResponse{}),
+		a.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: entity.AssistantPrefix + AssistantName}, opened))
+	a.conversation = opened.ConversationId
+	return err
+}
+
+// weigh measures the memory of endless answers while all of them stream, and stops them.
+func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
+	before, err := l.server.liveBytes(ctx)
+	if err != nil {
+		return err
+	}
+	shown := l.plan.Progress.running("endless answers", stragglers, nil)
+	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
+		a := l.askers[n]
+		if err := a.ask(ctx, l.run, "never stop"); err != nil {
+			return err
+		}
+		return until(ctx, "the first piece", func() bool { h := a.heard(); return len(h.pieces) > 0 || h.ends > 0 })
+	}); err != nil {
+		return err
+	}
+	during, err := l.server.liveBytes(ctx)
+	usage, unknown := l.server.usage(ctx)
+	if err = errors.Join(err, unknown); err != nil {
+		return err
+	}
+	if open := l.model.Open(); open != len(l.askers) {
+		return fmt.Errorf("%d answers stream at once, and not %d", open, len(l.askers))
+	}
+	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), usage.RSS
+	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
+		a := l.askers[n]
+		stop := &pb.StopAnswerRequest{ConversationId: a.conversation, Question: a.questions[len(a.questions)-1]}
+		if err := a.Call(ctx, "Assistants.Stop", stop, &pb.StopAnswerResponse{}); err != nil {
+			return err
+		}
+		return a.await(ctx, stragglers, pb.Generated_STOPPED, func(text string) bool { return strings.HasPrefix(counted(len(text)), text) })
+	}); err != nil {
+		return err
+	}
+	return until(ctx, "the end of the stopped requests at the model", func() bool { return l.model.Open() == 0 })
+}
+
+// volley lets everybody ask for an answer of so many pieces after the first.
+func (l *assistantLoad) volley(ctx context.Context, what string, pieces int) (v volley, err error) {
+	before, err := l.server.usage(ctx)
+	if err != nil {
+		return v, err
+	}
+	takes, want := time.Duration(pieces+1)*l.plan.Pace, counted(pieces)
+	shown := l.plan.Progress.running(what, takes, nil)
+	if err := l.all(ctx, len(l.askers), func() { shown(); v.most = max(v.most, l.model.Open()) }, func(ctx context.Context, n int) error {
+		if err := l.askers[n].ask(ctx, l.run, fmt.Sprint("count to ", pieces)); err != nil {
+			return err
+		}
+		return l.askers[n].await(ctx, 4*takes+stragglers, pb.Generated_COMPLETE, func(text string) bool { return text == want })
+	}); err != nil {
+		return v, err
+	}
+	after, err := l.server.usage(ctx)
+	v.cpu, v.first = after.CPU-before.CPU, hdrhistogram.New(1, time.Hour.Microseconds(), 3)
+	for _, a := range l.askers {
+		if h := a.heard(); len(h.pieces) > 0 {
+			v.signals += len(h.pieces)
+			_ = v.first.RecordValue(min(h.first, time.Hour).Microseconds()) // It is in the range.
+		}
+	}
+	return v, err
+}
+
+func (l *assistantLoad) profile(ctx context.Context) error {
+	if l.plan.Profile == "" {
+		return nil
+	}
+	return l.server.profile(ctx, l.plan.Profile, max(time.Second, time.Duration(l.plan.Pieces)*l.plan.Pace))
+}
+
+// reread checks that the history has one answer to each question: the one that the person has received.
+func (l *assistantLoad) reread(ctx context.Context, n int) error {
+	a, page := l.askers[n], &pb.HistoryResponse{}
+	if err := a.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: a.conversation}, page); err != nil {
+		return err
+	}
+	var stored []string
+	for _, e := range page.Events {
+		if m := (&pb.MessageSent{}); e.Type == messageSent && e.By != a.name && e.Seq > a.questions[0] && m.UnmarshalVT(e.Body) == nil {
+			stored = append(stored, m.Content.GetText().GetText())
+		}
+	}
+	if !slices.Equal(stored, a.answers) {
+		return fmt.Errorf("the history has %d answers, which are not the %d that were received", len(stored), len(a.answers))
+	}
+	return nil
+}
+
+func (l *assistantLoad) close() {
+	for _, a := range l.askers {
+		if a != nil {
+			a.Close()
+		}
+	}
+}
+
+// counted returns what the stand-in answers to "count to n".
+func counted(n int) string {
+	text := []byte(standin.Preface)
+	for i := range n {
+		text = fmt.Append(text, " ", i+1)
+	}
+	return string(text)
+}
+
+func (a *asker) ask(ctx context.Context, run uint32, text string) error {
+	a.mu.Lock()
+	a.hearing = &hearing{asked: time.Now(), ended: make(chan struct{})}
+	a.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, stragglers)
+	defer cancel()
+	sent := &pb.SendResponse{}
+	err := a.Call(ctx, "Messages.Send", &pb.SendRequest{
+		ConversationId: a.conversation, RequestId: fmt.Sprint(run, "-", len(a.questions)),
+		Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}},
+	}, sent)
+	a.questions = append(a.questions, sent.Seq)
+	return err
+}
+
+// hear takes an event or a signal. One that cannot be decoded is missed by check.
+func (a *asker) hear(e *pb.Event) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch h, piece, message := a.hearing, (&pb.AnswerPiece{}), (&pb.MessageSent{}); {
+	case e.Type == answerPiece && piece.UnmarshalVT(e.Body) == nil:
+		if h.pieces = append(h.pieces, piece); len(h.pieces) == 1 {
+			h.first = time.Since(h.asked)
+		}
+	case e.Type == messageSent && e.By != a.name && message.UnmarshalVT(e.Body) == nil:
+		h.messages = append(h.messages, message)
+	case e.Type == answerEnded:
+		if h.ends++; h.ends == 1 {
+			close(h.ended)
+		}
+	}
+}
+
+func (a *asker) heard() hearing {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return *a.hearing
+}
+
+// await waits for the end of the answer, and checks it.
+func (a *asker) await(ctx context.Context, patience time.Duration, ending pb.Generated_Ending, right func(text string) bool) error {
+	select {
+	case <-a.heard().ended:
+	case <-time.After(patience):
+		return fmt.Errorf("the answer has not ended after %v", patience)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	text, err := a.heard().check(a.questions[len(a.questions)-1], ending)
+	if a.answers = append(a.answers, text); err == nil && !right(text) {
+		return fmt.Errorf("the answer %.80q is not what the model has said", text)
+	}
+	return err
+}
+
+// check returns the text of an answer that has ended as one labelled message, which its pieces spell without a gap, up to
+// its end, which only the message has. The stand-in's texts are ASCII, so offsets count bytes.
+func (h hearing) check(question uint64, ending pb.Generated_Ending) (string, error) {
+	if len(h.messages) != 1 || h.ends != 1 {
+		return "", fmt.Errorf("the answer has %d messages and has ended %d times", len(h.messages), h.ends)
+	}
+	if got := h.messages[0].GetGenerated().GetEnding(); got != ending {
+		return "", fmt.Errorf("the answer has ended as %v, and not as %v", got, ending)
+	}
+	text, at := h.messages[0].Content.GetText().GetText(), 0
+	for _, p := range h.pieces {
+		if p.Question != question || p.Attempt != 1 || int(p.Offset) != at || !strings.HasPrefix(text[at:], p.Text) {
+			return "", fmt.Errorf("after %d bytes of the answer to %d comes the piece %v, which is not in its message there", at, question, p)
+		}
+		at += len(p.Text)
+	}
+	if len(text)-at > maxUnsignalled {
+		return "", fmt.Errorf("the pieces have only %d of the %d bytes of the message", at, len(text))
+	}
+	return text, nil
+}
+
+var answerPiece, answerEnded = numberOf(&pb.AnswerPiece{}), numberOf(&pb.AnswerEnded{})
+
+func numberOf(event proto.Message) uint32 {
+	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
+}
