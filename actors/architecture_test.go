@@ -60,7 +60,7 @@ var imports = map[string]string{
 	"gateway/outbound":            "actors/entity actors/pb gateway/wire gateway/processors",
 	"gateway/models":              "gateway/keyfile gateway/outbound",
 	"gateway/models/standin":      "gateway/models",
-	"gateway/aiapi":               "actors/entity actors/pb gateway/assist gateway/httpapi gateway/models gateway/review",
+	"gateway/aiapi":               "actors/entity actors/pb gateway/assist gateway/httpapi gateway/models gateway/processors gateway/review",
 	"gateway/assist":              "actors/entity actors/pb actors/conversation gateway/limit gateway/models gateway/outbound gateway/processors gateway/review",
 	"gateway/push":                "actors/entity actors/pb gateway/keyfile gateway/outbound gateway/processors policies",
 	"gateway/review":              "gateway/models gateway/outbound gateway/processors",

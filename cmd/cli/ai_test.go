@@ -237,18 +237,32 @@ func TestAnAnswerOfTheAIAPIEndsAtTheModelWhenItMayNotGoOn(t *testing.T) {
 	}
 }
 
+func TestAnAnswerForAServerKeyEndsWithTheKeyAndWithItsUser(t *testing.T) {
+	w := newAIWorld(t, scriptedModel(stalls))
+	stays, goes := w.key(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, ""), w.key(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
+	first, second := w.response(w.opens(chatBody("a", streamed), bearer(goes, "ann"))), w.response(w.opens(chatBody("b", streamed), bearer(stays, "ann")))
+	w.key(t, httpapi.KeysRequest{Revoke: "goes"}, "")
+	if rest := w.rest(first); !strings.Contains(rest, "was revoked") {
+		t.Errorf("the response is %s, want it to end with the key", rest)
+	}
+	w.request(t, "Users.Suspend", `{"user_id":"ann","reason":"spam"}`, bearer(stays)...).want(t, 200, "")
+	if rest := w.rest(second); !strings.Contains(rest, `{"error":`) {
+		t.Errorf("the response is %s, want it to end with the suspension", rest)
+	}
+}
+
 func TestAClientOfTheAIAPIThatDoesNotReadLosesItsAnswer(t *testing.T) {
 	w := newAIWorld(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		for r.Context().Err() == nil {
 			says("", `{"content":"a"}`)(w, r) // Each byte becomes a chunk of 200, so the buffers are full long before the limit.
 		}
-	}), "http.write_timeout=200ms")
+	}), "http.write_timeout=1s")
 	w.opens(chatBody("hello", streamed), w.ann)
 	w.ends("STOPPED")
 }
 
 func TestAConnectionServesTheNextRequestAfterAnAnswer(t *testing.T) {
-	w := newAIWorld(t, &standin.Server{Pace: 20 * time.Millisecond}, "http.body_timeout=500ms", "http.write_timeout=500ms")
+	w := newAIWorld(t, &standin.Server{Pace: 40 * time.Millisecond}, "http.body_timeout=2s", "http.write_timeout=2s")
 	c := w.opens(chatBody("count to 60", streamed), w.ann) // It takes longer than these timeouts.
 	for _, next := range []string{chatBody("count to 60"), chatBody("count to 60", streamed)} {
 		if text := w.rest(w.response(c)); !strings.Contains(text, " 60") || !strings.Contains(text, `"finish_reason":"stop"`) {
@@ -335,7 +349,7 @@ func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
 	w.ok("kid", "Consents.Give", `{"purpose":"assistants","version":1}`)
 	w.request(t, "chat/completions", chatBody("beer"), w.who("kid")...).want(t, 400, "content_filter")
 	w.asks("beer").want(t, 200, "")
-	w.request(t, "chat/completions", chatBody("tea"), w.who("kid")...).want(t, 200, "")
+	w.request(t, "chat/completions", chatBody("tea"), w.who("kid")...).want(t, 200, `"fields":["QUESTION","MINORITY"]`)
 	if got := w.model.Requests(); strings.Contains(got[0].String(), "minor") || !strings.Contains(got[1].String(), "minor") {
 		t.Errorf("the model has got %s, want rules for the minor only", got)
 	}

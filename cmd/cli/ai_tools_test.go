@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -87,6 +88,7 @@ func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
 	w.finds("search_messages ferry", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":`+string(quoted)+`}`).
 		want(t, 200, `"fields":["QUESTION","MESSAGES","NAMES"],"tools":["search_messages"],"sources":[{"conversation_id":`+tribe+`,"seq":`+seq+`}]`).want(t, 200, `"left_out":1`)
 	w.ok("ann", "Assistants.Uses", `{"limit":1}`).want(t, 200, `"scopes":["CONVERSATION"],"fields":["QUESTION","MESSAGES","NAMES"],"sources":1`)
+	w.asks("ferry", `"kith_tools":["search_messages"],"tool_choice":"required"`).want(t, 200, "[1]")
 	w.finds("find_people", `{"dialog":1,"chat":"Harbour","person":"Bob","messages":1}`)
 	w.finds(`find_people {"name":"cat","fields":["phone_number","bio"],"user_id":"bob"}`, nothingFound)
 	w.finds("list_dialogs", `{"dialog":1,"chat":"Harbour"}`)
@@ -151,6 +153,22 @@ func TestAModelThatKeepsCallingToolsIsStopped(t *testing.T) {
 	}
 	if shown != 5 || strings.Count(got.text, `"seq"`) != shown || strings.Count(results, "no such tool") != 4 || strings.Count(results, "Only 4 calls") != 12 {
 		t.Errorf("the model was shown\n%s\nand the response is %s", results, got.text)
+	}
+}
+
+func TestKithsToolsReadNothingAfterAGrantHasRunOut(t *testing.T) {
+	var until atomic.Int64
+	w := newAIWorld(t, &standin.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
+		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
+		return false
+	}})
+	tribe := w.harbour()
+	w.writes("bob-canary", tribe, "ferry canary")
+	var granted struct{ Grant struct{ Until int64 } }
+	w.do(t, "ann", "Assistants.Grant", `{"assistant":"assistant~sage","seconds":2,"scope":"CONVERSATION","conversation_id":`+tribe+`}`, &granted)
+	until.Store(granted.Grant.Until)
+	if w.asks("search_messages ferry", allKithTools).want(t, 200, "A tool said"); strings.Contains(w.left(), "canary") {
+		t.Errorf("the model was shown %s", w.results())
 	}
 }
 

@@ -106,12 +106,17 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 	for round := 0; ; round++ {
 		if round == maxRounds {
 			req.ToolChoice = json.RawMessage(`"none"`)
+		} else if round > 0 {
+			req.ToolChoice = nil // A call that the request has demanded was made.
 		}
 		if err := c.shows(req.Messages); err != nil {
 			return err
 		}
 		if len(c.req.Messages) > 1 {
 			c.sends(pb.AnswerReceipt_TALK)
+		}
+		if c.strict {
+			c.sends(pb.AnswerReceipt_MINORITY)
 		}
 		var said strings.Builder
 		result, err := c.assistant.Client.Chat(ctx, req, func(text string) error {

@@ -114,7 +114,7 @@ func parseChat(body []byte) (*chatRequest, error) {
 			*raw = nil
 		}
 	}
-	if len(r.Tools) == 0 {
+	if len(r.Tools)+len(r.KithTools) == 0 {
 		r.ToolChoice, r.ParallelToolCalls = nil, nil
 	}
 	for _, m := range r.Messages {

@@ -100,6 +100,7 @@ type source struct {
 type window struct {
 	dialog        int // from 1; windows of one conversation have the same
 	grant         uint64
+	until         int64 // when the grant ends, which may be between two rounds
 	conversation  uint64
 	since, before int64
 	seqs          []uint64 // only these, instead of a range
@@ -120,7 +121,7 @@ func newReading(u *use, offered []string) *reading {
 		for _, read := range assist.ReadsOf(g) {
 			dialog := cmp.Or(dialogs[read.ConversationId], len(dialogs)+1)
 			dialogs[read.ConversationId] = dialog
-			r.windows = append(r.windows, window{dialog, g.Id, read.ConversationId, read.Since, read.Before, read.Seqs})
+			r.windows = append(r.windows, window{dialog, g.Id, g.Until, read.ConversationId, read.Since, read.Before, read.Seqs})
 		}
 	}
 	return r
@@ -190,7 +191,7 @@ func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []l
 	}
 	seen := map[key]bool{}
 	for _, w := range r.windows {
-		if args.Dialog != 0 && args.Dialog != w.dialog {
+		if args.Dialog != 0 && args.Dialog != w.dialog || r.api.Now().UnixMilli() >= w.until {
 			continue
 		}
 		lines, err := of(w)

@@ -12,6 +12,7 @@ import (
 	"kith/gateway/assist"
 	"kith/gateway/httpapi"
 	"kith/gateway/models"
+	"kith/gateway/processors"
 	"kith/gateway/review"
 )
 
@@ -154,6 +155,9 @@ func (u *use) enter(ctx context.Context) (leave func(), err error) {
 // shows notes what the model is about to be shown, unless that may not be any more.
 func (u *use) shows(messages []models.Message) error {
 	if err := u.holds(); err != nil {
+		return err
+	}
+	if err := processors.Assistant(u.assistant.Item.Scopes).Admit(append([]string{"api"}, u.receipt.Fields...)); err != nil {
 		return err
 	}
 	u.sends(pb.AnswerReceipt_QUESTION)

@@ -151,10 +151,10 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 	return &pb.SettleQuestionResponse{}, nil
 }
 
-// stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back.
+// stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
 func stillAsked(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
 	q, ok := asked.Get(v, pb.OpenQuestionKey{Number: req.Use})
-	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn}, nil
+	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.Suspended(v))}, nil
 }
 
 func listUses(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
