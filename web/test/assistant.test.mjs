@@ -151,7 +151,10 @@ story('on a phone, somebody tells an assistant their area, and their place stays
   await page.getByRole('switch', { name: /^Where you are Until/ }).waitFor();
   await button(ann, 'Close').click();
   await ann.writes('Where can I swim?');
-  assert.match((await model.asked()).shown, /69\.6/);
+  const answer = await model.asked();
+  assert.match(answer.shown, /69\.6/);
+  answer.ends('In the fjord');
+  await ann.sees('In the fjord');
   assert.ok(sent.some((frame) => frame.includes('"latitude":69.6,')), 'the area was not sent');
   assert.deepEqual(sent.filter((frame) => /69\.64|18\.95/.test(frame)), [], 'the place has left the page');
 });
