@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -24,12 +25,20 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	if c.GetType() == nil {
 		return nil
 	}
-	fields := c.ProtoReflect()
-	return &pb.Quote{
-		ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil,
-		Type: string(fields.WhichOneof(fields.Descriptor().Oneofs().ByName("type")).Name()),
-		Text: beginning(cmp.Or(LastingWords(c), c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
+	fields, words := c.ProtoReflect(), LastingWords(c)
+	if IsPoll(c) {
+		words, _, _ = strings.Cut(words, "\n1. ") // Its options follow.
 	}
+	return &pb.Quote{
+		ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil, Generated: sent.Generated != nil,
+		Type: string(fields.WhichOneof(fields.Descriptor().Oneofs().ByName("type")).Name()),
+		Text: beginning(cmp.Or(words, c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
+	}
+}
+
+// IsPoll reports whether a content is the text of a poll.
+func IsPoll(c *pb.Content) bool {
+	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollMark })
 }
 
 // LastingWords is Words without the caption of a picture that may be seen only once.

@@ -34,6 +34,16 @@ func TestAFloodHidesNoMentionAndNobodyFillsTheHighlights(t *testing.T) {
 	}
 }
 
+func TestLongMessagesEndTheStretchEarlier(t *testing.T) {
+	p := newPocket(t)
+	for range 200 {
+		p.say("ann", p.group, strings.Repeat("長", 4000))
+	}
+	if got, _ := p.missed("bob", p.group, ""); !got.Partial || got.Messages > 100 {
+		t.Errorf("%d messages were read, partial %t; want a megabyte of them", got.Messages, got.Partial)
+	}
+}
+
 func TestAQuestionInADirectIsAnsweredByWriting(t *testing.T) {
 	p := newPocket(t)
 	p.say("ann", p.direct, "old")

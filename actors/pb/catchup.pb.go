@@ -171,7 +171,7 @@ type MissedResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Messages       uint32                 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"` // How many were looked at.
-	// The stretch is longer than 500 messages, or 200 posts. Of the earlier ones, only mentions and pins were looked at.
+	// The stretch is longer than 500 messages, 200 posts or a megabyte. Of the earlier ones, only mentions and pins were looked at.
 	Partial       bool            `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
 	Since         int64           `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`          // Time of the first one that was looked at, in Unix milliseconds.
 	Highlights    []*Highlight    `protobuf:"bytes,5,rep,name=highlights,proto3" json:"highlights,omitempty"` // The most important first.

@@ -11,6 +11,8 @@ import (
 const (
 	// maxGistBytes is how much of a text is read: what it is about is mostly said at its beginning.
 	maxGistBytes = 600
+	// maxTopicTerms bounds the different words, because each needs its stem. 500 usual messages have half as many.
+	maxTopicTerms = 4000
 	// leastTopicLetters leaves out short words, of which too many mean nothing.
 	leastTopicLetters = 4
 	// leastTexts is how many texts must have a word before they are about it.
@@ -87,7 +89,7 @@ func prose(text string) string {
 }
 
 func (t *Topics) topicOf(i int, written string) *topic {
-	if found, known := t.byTerm[string(t.terms.At(i))]; known {
+	if found, known := t.byTerm[string(t.terms.At(i))]; known || len(t.byTerm) >= maxTopicTerms {
 		return found
 	}
 	term, unspaced := string(t.terms.At(i)), t.terms.Unspaced(i)

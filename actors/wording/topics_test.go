@@ -17,6 +17,16 @@ func TestAGistKnowsQuestionsAndTimes(t *testing.T) {
 	}
 }
 
+func TestTextsOfEverNewWordsCostOnlySoManyStems(t *testing.T) {
+	var topics Topics
+	for i := range 26 * 26 * 26 {
+		topics.Add(string([]rune{'x', rune('a' + i%26), rune('a' + i/26%26), rune('a' + i/26/26)}))
+	}
+	if len(topics.byStem) > maxTopicTerms {
+		t.Errorf("%d stems were computed, want at most %d", len(topics.byStem), maxTopicTerms)
+	}
+}
+
 func TestTopicsAreWordsThatSeveralTextsHave(t *testing.T) {
 	for _, c := range []struct{ texts, want []string }{
 		{[]string{"Tents would be good", "I would bring a tent to the café", "tent, Cafe, @robert", "kayak kayak kayak @robert"}, []string{"tents", "café"}},

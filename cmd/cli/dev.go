@@ -36,6 +36,7 @@ func (DevCmd) Help() string {
 		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
 		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
 		"If you show yourself to people nearby, they are around you. If you turn encounters on, the town plays your phone, too.\n\n" +
+		"Unless you configure an assistant, there is one called Echo, with a stand-in for a model that only quotes.\n\n" +
 		"With --logs, days of a chat log become groups instead, in which people join, type, talk, mention, react and read, but answer nobody."
 }
 
@@ -68,6 +69,12 @@ func (c *DevCmd) Run() (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(config.DataDir)) }()
 	}
+	model, err := startStandIn()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, model.stop()) }()
+	model.fill(&config)
 	config.Mailbox = config.mailbox(os.Stdout)
 	tuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := newNode(config, newLog(config.Log), false)
@@ -77,6 +84,7 @@ func (c *DevCmd) Run() (err error) {
 	n.reread = func() (Config, error) {
 		again, err := Load(c.ConfigFlags, os.Environ())
 		again.DataDir, again.Operator, again.ClockSpeed = config.DataDir, config.Operator, config.ClockSpeed
+		model.fill(&again)
 		return again, err
 	}
 	go giveBack(n.draining) // Until the node is told to stop.

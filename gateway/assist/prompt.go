@@ -38,6 +38,8 @@ type prompt struct {
 	data    bytes.Buffer // lines of JSON
 	turns   []*pb.TalkTurn
 	receipt *pb.AnswerReceipt
+
+	recommended []recommendedSource
 }
 
 // A source is a message as a line of the data.
@@ -69,6 +71,7 @@ func (p *prompt) gather(ctx context.Context, in uint64, inGroup bool, talk *pb.T
 			return err
 		}
 	}
+	reads = append(reads, p.readsOfRecommended()...)
 	room := p.assistant.Context()
 	for i, read := range reads {
 		read.ForAll, read.Bytes = inGroup, uint32(max(1, room/(len(reads)-i))) // What one does not need is left for the next.
@@ -78,6 +81,7 @@ func (p *prompt) gather(ctx context.Context, in uint64, inGroup bool, talk *pb.T
 		}
 		room -= p.quote(read.ConversationId, resp)
 	}
+	p.nameRecommended()
 	p.recall(talk)
 	return nil
 }
@@ -106,6 +110,8 @@ func (p *prompt) describe(ctx context.Context, g *pb.Grant) error {
 			p.add(pb.AnswerReceipt_TAGS, map[string]any{"interests_of_the_asker": own.Tags})
 		}
 		return err
+	case pb.Grant_RECOMMENDATIONS:
+		return p.recommend(ctx)
 	case pb.Grant_AREA:
 		p.add(pb.AnswerReceipt_AREA, map[string]any{"the_asker_is_near": map[string]float64{"latitude": g.Latitude, "longitude": g.Longitude}})
 	}

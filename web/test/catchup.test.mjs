@@ -1,12 +1,15 @@
 // Catching up: what was missed, who said what, and reminders.
 
+import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { axe, barriers } from './access.test.mjs';
+import { Model } from './model.mjs';
+import { Server } from './server.mjs';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
 /** piledUp lets others talk about a lantern walk while Ann is away. */
-export async function piledUp(world, ann, [bob, cat, dan]) {
+async function piledUp(world, ann, [bob, cat, dan]) {
   const group = await world.group('Lantern walk', bob, ann, cat, dan);
   const own = await ann.says(group, 'I can help on Friday');
   const plan = await bob.says(group, 'The lantern walk is on! We meet tomorrow at 18:30 by the ferry steps, and end at the lighthouse.');
@@ -44,6 +47,31 @@ story('what was missed is quoted with its reasons, leads to its message, and for
   await sheet.getByRole('link', { name: /forty lanterns.*2 reactions/ }).click();
   await sheet.waitFor({ state: 'detached' });
   await ann.page.waitForURL(new RegExp(`#/c/${group}/\\d+$`));
+});
+
+story('the overview says who said what, and one press lets an assistant read only that', async (world) => {
+  const model = (world.model = await Model.start());
+  world.server = await Server.start(`assistants.sage.url=${model.url}`, 'assistants.sage.model=tern', 'assistants.sage.name=Sage');
+  const ann = await world.person('Ann', { reducedMotion: 'reduce' });
+  const { group, plan } = await piledUp(world, ann, [await world.reader('Bob'), await world.reader('Cat'), await world.reader('Dan')]);
+  await ann.call('Consents.Give', { purpose: 'assistants', version: 1 });
+  await ann.call('Reminders.Set', { conversation_id: group, seq: plan, at: Date.now() + 86_400_000 });
+  await ann.row('Lantern walk').getByText('ha 24').waitFor();
+  await ann.page.getByRole('link', { name: 'Ask', exact: true }).click();
+  await ann.page.getByRole('article', { name: 'Lantern walk' }).getByText('Mentions you').waitFor();
+  await ann.page.getByRole('region', { name: 'Reminders' }).getByRole('link', { name: 'ferry steps' }).waitFor();
+  await ann.page.getByRole('button', { name: 'lighthouse', exact: true }).click();
+  const said = ann.page.getByRole('region', { name: 'Who said what about' });
+  await said.getByRole('article', { name: 'Cat' }).getByRole('link', { name: 'ladder' }).waitFor();
+  await said.getByRole('article', { name: 'Bob' }).waitFor();
+  await ann.page.evaluate(await readFile(axe, 'utf8'));
+  await until([], () => ann.page.evaluate(barriers));
+
+  await said.getByRole('button', { name: 'Ask Sage to sum it up' }).click();
+  await ann.sees('Who said what about lighthouse?');
+  const answer = await model.asked();
+  answer.ends('Bob and Cat did.');
+  assert.deepEqual(['ladder', 'ferry steps', 'sharks'].map((words) => answer.shown.includes(words)), [true, true, false]);
 });
 
 story('a reminder takes its time from the text, comes back above every screen, and shows nothing of a deleted message', async (world) => {

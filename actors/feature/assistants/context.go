@@ -84,12 +84,15 @@ func turns(v *entity.View, talked []said, people people) (all []*pb.TalkTurn) {
 
 func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
 	me, err := conversation.RequireReader(v)
-	if err != nil {
+	visits := err != nil && len(req.Seqs) > 0 && conversation.ReaderOf(v, v.Caller()).Visits()
+	if err != nil && !visits {
 		return nil, err
 	}
 	info, resp := conversation.Of(v), &pb.ReadPassagesResponse{}
 	var found, loose []said
-	if len(req.Seqs) > 0 {
+	if visits {
+		found = public(v, req.Seqs)
+	} else if len(req.Seqs) > 0 {
 		found = chosen(v, req.Seqs)
 	} else if req.Before > 0 {
 		found, resp.Partial = latest(v, v.FirstSince(req.Before), req.Since)
@@ -153,6 +156,17 @@ func chosen(v *entity.View, seqs []uint64) (found []said) {
 	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
 		if e := v.Event(seq); e != nil {
 			found = appendVisible(found, v.Visible(e, reach))
+		}
+	}
+	return found
+}
+
+// public is chosen for somebody who is not a member, and so reads only public posts.
+func public(v *entity.View, seqs []uint64) (found []said) {
+	reader := conversation.ReaderOf(v, v.Caller())
+	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
+		if e := v.Event(seq); e != nil && reader.Reads(e) {
+			found = appendVisible(found, e)
 		}
 	}
 	return found

@@ -12,6 +12,8 @@ const (
 	// maxMessages bounds the latest messages that are read. For a post its author and its comments are asked, too.
 	maxMessages = 500
 	maxPosts    = 200
+	// maxBytes ends the reading of long ones earlier. Usual messages have a twentieth of it.
+	maxBytes = 1 << 20
 	// Before them, so many rows of mentions are read, and so many of the caller's are taken.
 	maxMentionRows = 2000
 	maxEarlier     = maxHighlights
@@ -59,7 +61,7 @@ func (s *stretch) read() {
 
 // readLatest returns the first seq that it has looked at.
 func (s *stretch) readLatest() (first uint64) {
-	left, wrote, replies := maxMessages, false, map[uint64]uint32{}
+	left, room, wrote, replies := maxMessages, maxBytes, false, map[uint64]uint32{}
 	if conversation.HasPosts(s.v) {
 		left = maxPosts
 	}
@@ -76,7 +78,7 @@ func (s *stretch) readLatest() (first uint64) {
 			if e.Seq < max(s.from, in.From) {
 				return false
 			}
-			if s.partial = left == 0; s.partial {
+			if s.partial = left == 0 || room < 0; s.partial {
 				return false
 			}
 			left, first = left-1, e.Seq
@@ -84,6 +86,7 @@ func (s *stretch) readLatest() (first uint64) {
 			if m == nil {
 				return true
 			}
+			room -= m.sent.SizeVT()
 			if replies[m.sent.ReplyTo]++; e.By == s.me.UserId {
 				wrote = true
 			} else {
@@ -155,7 +158,7 @@ func (s *stretch) examine(m *message) {
 			m.because(pb.Highlight_REPLIES_TO_YOU)
 		}
 	}
-	if slices.ContainsFunc(m.sent.Content.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == conversation.PollMark }) {
+	if conversation.IsPoll(m.sent.Content) {
 		m.because(pb.Highlight_POLL)
 	}
 	if counts, ok := conversation.ReactionCounts.Get(s.v, pb.ReactionCountsKey{Seq: m.Seq}); ok && s.reach.Covers(counts.Seq) {

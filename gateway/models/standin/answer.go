@@ -62,7 +62,7 @@ func answer(messages []models.Message) iter.Seq[string] {
 		n, _ := strconv.Atoi(m[1]) // These are a few digits.
 		return count(n)
 	}
-	text := Preface
+	text, tribes := Preface, recommended(messages)
 	switch found, results := sources(slices.Delete(slices.Clone(messages), asked, asked+1)), messages[asked+1:]; {
 	case len(found) > 0:
 		text += quote(found, question)
@@ -72,6 +72,8 @@ func answer(messages []models.Message) iter.Seq[string] {
 				text += " A tool said: " + models.Clip(m.Content, maxQuotes*maxQuoteBytes)
 			}
 		}
+	case len(tribes) > 0:
+		text += " These tribes are recommended to you: " + strings.Join(tribes, ", ") + "."
 	default:
 		text += " I can only quote messages, and I was given none to read."
 	}
@@ -85,6 +87,21 @@ func count(to int) iter.Seq[string] {
 			more = yield(" " + strconv.Itoa(i+1))
 		}
 	}
+}
+
+// recommended returns the names of the tribes that the prompt recommends.
+func recommended(messages []models.Message) (names []string) {
+	for _, m := range messages {
+		for line := range strings.Lines(m.Content) {
+			var tribe struct {
+				Name string `json:"recommended_tribe"`
+			}
+			if strings.HasPrefix(line, "{") && json.Unmarshal([]byte(line), &tribe) == nil && tribe.Name != "" {
+				names = append(names, tribe.Name)
+			}
+		}
+	}
+	return names
 }
 
 func sources(messages []models.Message) (found []source) {

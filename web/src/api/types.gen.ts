@@ -2955,7 +2955,7 @@ export interface MissedResponse {
   conversation_id?: number;
   /** How many were looked at. */
   messages?: number;
-  /** The stretch is longer than 500 messages, or 200 posts. Of the earlier ones, only mentions and pins were looked at. */
+  /** The stretch is longer than 500 messages, 200 posts or a megabyte. Of the earlier ones, only mentions and pins were looked at. */
   partial?: boolean;
   /** Time of the first one that was looked at, in Unix milliseconds. */
   since?: number;

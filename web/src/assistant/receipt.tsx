@@ -10,7 +10,7 @@ import { Icon } from '../look/icons.tsx';
 import { Name } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
-import { toChat } from '../route.ts';
+import { toChat, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
@@ -59,12 +59,18 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
 
 function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabIndex?: number }) {
   const { conversation_id = 0, seq = 0 } = source;
-  const read = async () => find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
+  const inside = async () => find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
+  /** A post that was recommended is of a tribe that the person is not in. */
+  const outside = async () => {
+    const { by, at = 0, content } = (await call('Posts.Get', { conversation_id, seq })).post ?? {};
+    return { by, at, body: { content, system: false }, outside: true };
+  };
+  const read = async () => (dialog(conversation_id) ? inside() : inside().catch(outside));
   const message = useRead(`source ${conversation_id} ${seq}`, read, (event) => removes(event, source) || alters(event, source));
   const d = dialog(conversation_id) ?? {};
   if (!message?.body.content) return <li><span><span class="ref">{n}</span><span class="faint cut">{message !== undefined && say.sourceGone}</span></span></li>;
   return (
-    <li><a href={toChat(conversation_id, seq)} tabIndex={tabIndex} onClick={closeSheet}>
+    <li><a href={('outside' in message ? toTribe : toChat)(conversation_id, seq)} tabIndex={tabIndex} onClick={closeSheet}>
       <span class="ref">{n}</span>{message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
       <span class="cut"><b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span></span>
       <time class="tiny faint">{dated(message.at)}</time>

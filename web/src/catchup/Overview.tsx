@@ -10,7 +10,7 @@ import { Icon } from '../look/icons.tsx';
 import { dialog, dialogs } from '../store/state.ts';
 import { t } from '../text/index.ts';
 import { useAsked } from '../tribes/asked.ts';
-import { Highlights, howMany, quotesOf, Topics } from './digest.tsx';
+import { Highlights, howMany, quotesOf, SumUp, Topics } from './digest.tsx';
 import { openMissed } from './own.ts';
 import { toMessage, touches } from './quotes.ts';
 import { Reminders } from './reminders.tsx';
@@ -23,11 +23,12 @@ const sought = signal('');
 export default function Overview() {
   const typed = useSignal(sought.peek());
   const field = useRef<HTMLInputElement>(null);
-  const seek = (words: string) => { typed.value = words; sought.value = words.trim(); field.current?.scrollIntoView({ block: 'nearest' }); };
+  const seek = (words: string) => { typed.value = words; sought.value = words.trim(); field.current?.scrollIntoView({ block: 'center' }); };
   if (!open.value) return <div class="catchup"><div class="nothing"><Icon name="clock" /><p class="soft">{say.offline}</p></div></div>;
   return (
     <div class="catchup">
       <section aria-label={say.whoSaid}>
+        <h2 class="sr">{say.whoSaid}</h2>
         <form onSubmit={(e) => { e.preventDefault(); seek(typed.value); }}>
           <label class="field"><Icon name="search" />
             <input ref={field} type="search" enterkeyhint="search" maxLength={256} dir="auto" aria-label={say.whoSaid} placeholder={say.whoSaid} value={typed.value}
@@ -74,8 +75,9 @@ function Digest({ missed, seek }: { missed: MissedResponse; seek: (word: string)
         </a>
         {messages > highlights.length && <button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(conversation_id)}>{say.details}</button>}
       </header>
-      <Topics of={missed} seek={seek} />
+      {messages > highlights.length && <Topics of={missed} seek={seek} />}
       <Highlights of={missed} />
+      {messages > highlights.length && <SumUp of={missed} />}
     </article>
   );
 }

@@ -1,11 +1,14 @@
 // What was missed in one conversation: who wrote how much, about what, and the messages that matter, each with its reasons.
 
 import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
-import { ChatFace, PersonFace } from '../look/face.tsx';
+import { titleOf } from '../dialogs/list.tsx';
+import { PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { closeSheet } from '../look/sheet.tsx';
+import { hasPosts, isAssistant } from '../store/dialog.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
 import { dated, moment, number } from '../text/index.ts';
+import { Better } from './better.tsx';
 import { toMessage, wordsOf, writerOf } from './quotes.ts';
 import { say } from './words.ts';
 
@@ -27,6 +30,13 @@ export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) 
   </p>
 ) : null);
 
+/** SumUp lets an assistant read the stretch, unless the server would show it nothing of the chat. */
+export function SumUp({ of: { conversation_id = 0, since } }: { of: MissedResponse }) {
+  const d = dialog(conversation_id);
+  if (!d || !since || d.info?.protected || isAssistant(d.peer)) return null;
+  return <Better about={{ scope: 'CONVERSATION', conversation_id, since }} question={say.sumUpQuestion(titleOf(d))} label={say.sumUp} />;
+}
+
 export const Highlights = ({ of }: { of: MissedResponse }) => <ol class="excerpts">{of.highlights?.map((h) => <One key={h.quote!.seq} item={h} />)}</ol>;
 
 const icons: Partial<Record<HighlightReason, IconName>> = {
@@ -38,14 +48,15 @@ const mostReasons = 2;
 
 function One({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }: { item: Highlight }) {
   const d = dialog(quote.conversation_id!);
+  const named = !d || (d.peer ? quote.by !== d.peer : quote.by || !hasPosts(d)); // Otherwise the name of the chat says who.
   const because = (r: HighlightReason) => (r === 'DISCUSSED' ? say.replies(replies) : r === 'LIKED' ? say.reactions(reactions) : say.reasons[r]);
   return (
     <li><a href={toMessage(quote)} onClick={closeSheet}>
-      {quote.by || !d ? <PersonFace id={quote.by ?? ''} size={32} /> : <ChatFace dialog={d} size={32} />}
+      {named && <PersonFace id={quote.by ?? ''} size={32} />}
       <span class="grow">
-        <span class="byline"><b class="cut" dir="auto">{writerOf(quote)}</b><When at={quote.at} /></span>
+        {named && <span class="byline"><b class="cut" dir="auto">{writerOf(quote)}</b><When at={quote.at} /></span>}
         <span class="three" dir="auto">{wordsOf(quote)}</span>
-        <span class="because">{reasons.slice(0, mostReasons).map((r) => (
+        <span class="because">{!named && <When at={quote.at} />}{reasons.slice(0, mostReasons).map((r) => (
           <span key={r} class={r === 'MENTIONS_YOU' || r === 'REPLIES_TO_YOU' ? 'foryou' : undefined}>{icons[r] && <Icon name={icons[r]} small />}{because(r)}</span>
         ))}</span>
       </span>

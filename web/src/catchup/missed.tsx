@@ -10,7 +10,7 @@ import { dialog } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
 import { moment, t } from '../text/index.ts';
 import { useAsked } from '../tribes/asked.ts';
-import { Highlights, howMany, quotesOf, Topics, Writers } from './digest.tsx';
+import { Highlights, howMany, quotesOf, SumUp, Topics, Writers } from './digest.tsx';
 import { touches } from './quotes.ts';
 import { say } from './words.ts';
 
@@ -52,6 +52,7 @@ function Stretch({ request }: { request: MissedRequest }) {
         {missed.since ? <p class="small soft"><b>{howMany(missed)}</b> · {say.first(moment(missed.since))}</p> : null}
         <Writers of={missed} />
         <Topics of={missed} seek={seek} />
+        <SumUp of={missed} />
       </div>
       <Highlights of={missed} />
     </div>

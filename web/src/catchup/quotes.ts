@@ -24,9 +24,9 @@ export function writerOf({ conversation_id = 0, by = '' }: Where): string {
 }
 
 /** wordsOf is what a quote says, or else what it is. */
-export function wordsOf({ text, type = '', forwarded }: Quote): string {
+export function wordsOf({ text, type = '', forwarded, generated }: Quote): string {
   const kinds: Record<string, string> = {
     image: t.photo, video: t.video, album: t.album, file: t.file, voice: t.voice, sticker: t.sticker, location: t.location, live: t.liveLocation, contact: t.contact,
   };
-  return [forwarded && '↪', [kinds[type], text].filter(Boolean).join(' · ') || t.post].filter(Boolean).join(' ');
+  return [forwarded && '↪', generated && `${t.generated}:`, [kinds[type], text].filter(Boolean).join(' · ') || t.post].filter(Boolean).join(' ');
 }

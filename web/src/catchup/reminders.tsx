@@ -8,6 +8,7 @@ import { pending, post } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { ahead, moment } from '../text/index.ts';
 import { useAsked } from '../tribes/asked.ts';
+import { Better, chosen } from './better.tsx';
 import { openRemind } from './own.ts';
 import { toMessage, touches, wordsOf, writerOf } from './quotes.ts';
 import { say } from './words.ts';
@@ -27,7 +28,13 @@ export function Reminders() {
   const all = useReminders();
   if (!all) return null;
   if (!all.length) return <p class="small soft">{say.noReminders}</p>;
-  return <ul class="card rows recalls">{all.map((r) => <Row key={`${r.conversation_id}/${r.seq}`} item={r} />)}</ul>;
+  const shown = all.filter((r) => r.quote);
+  return (
+    <>
+      <ul class="card rows recalls">{all.map((r) => <Row key={`${r.conversation_id}/${r.seq}`} item={r} />)}</ul>
+      {shown.length > 0 && <Better about={chosen(shown)} question={say.remindersQuestion} label={say.whatToDo} />}
+    </>
+  );
 }
 
 function Row({ item }: { item: ReminderItem }) {

@@ -7,6 +7,7 @@ import { ChatFace, PersonFace } from '../look/face.tsx';
 import { piecesOf } from '../search/hits.ts';
 import { dialog } from '../store/state.ts';
 import { useAsked } from '../tribes/asked.ts';
+import { Better, chosen } from './better.tsx';
 import { When } from './digest.tsx';
 import { toMessage, touches, writerOf } from './quotes.ts';
 import { say } from './words.ts';
@@ -44,6 +45,7 @@ export function Said({ words }: { words: string }) {
   return (
     <>
       <p class="small soft" role="status">{notes.filter(Boolean).join(' · ')}</p>
+      {found.length > 1 && <Better about={chosen(found)} question={say.saidQuestion(words)} label={say.sumUp} />}
       {byPerson(found).map(([who, hits]) => <Speaker key={who} hits={hits} />)}
     </>
   );

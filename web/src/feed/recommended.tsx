@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
 import type { Recommended as Item } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { isMinor } from '../people/age.tsx';
 import { toTribe } from '../route.ts';
 import { refusal } from '../store/outbox.ts';
@@ -49,7 +50,7 @@ function List() {
   if (!shown) return open.value ? null : <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
   if (!shown.length) return <Nothing icon="star" title={say.nothing} says={say.nothingSays}><a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a></Nothing>;
   return (
-    <>{shown.map((r) => (
+    <><Lazy load={() => import('../catchup/better.tsx')} what="Advise" quiet />{shown.map((r) => (
       <div key={keyOf(r.what!)} class="reasoned" role="group" aria-label={reasonOf(r)}>
         <p class="small"><Icon name={r.tag ? 'star' : 'place'} small /><span class="grow">{reasonOf(r)}</span><button class="further" onClick={() => dismiss(r)}>{say.notInterested}</button></p>
         <Found what={r.what!} />

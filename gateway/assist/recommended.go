@@ -1,0 +1,74 @@
+package assist
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"kith/actors/pb"
+)
+
+// A recommendedTribe is the public card of a tribe as a line of the data.
+type recommendedTribe struct {
+	Name    string   `json:"recommended_tribe"`
+	About   string   `json:"about,omitempty"`
+	Tags    []string `json:"tags,omitempty"`
+	Members uint32   `json:"members"`
+	Why     string   `json:"why"`
+}
+
+// reasons name neither the interest nor the tribe of the asker that has led to a recommendation: the grant is not for those.
+var reasons = map[pb.Recommended_Reason]string{
+	pb.Recommended_SHARED_TAG: "it is like a tribe of the asker",
+	pb.Recommended_INTEREST:   "it matches an interest of the asker",
+	pb.Recommended_NEAR_TRIBE: "it is near a tribe of the asker",
+}
+
+// recommend adds the tribes that are recommended to the asker, and notes the posts and gatherings. People have written these, so
+// they are read like all other messages. Discovery refuses unless the asker has chosen recommendations.
+func (p *prompt) recommend(ctx context.Context) error {
+	resp, err := call[*pb.RecommendResponse](ctx, p.w, p.asker, &pb.RecommendRequest{})
+	for _, r := range resp.GetRecommended() {
+		switch it := r.What; it.GetKind() {
+		case pb.Discovered_TRIBE:
+			p.add(pb.AnswerReceipt_RECOMMENDATIONS, recommendedTribe{it.Name, it.Description, it.Tags, it.Members, reasons[r.Reason]})
+		case pb.Discovered_POST, pb.Discovered_GATHERING:
+			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
+			if it.Gathering != nil {
+				post.Starts = stamp(time.UnixMilli(it.Gathering.StartsAt))
+			}
+			p.recommended = append(p.recommended, post)
+		}
+	}
+	return err
+}
+
+// A recommendedSource is a post or a gathering as a line of the data.
+type recommendedSource struct {
+	Source int    `json:"recommended_source"`
+	Starts string `json:"event_starts,omitempty"`
+	Why    string `json:"why"`
+
+	where *pb.AnswerSource
+}
+
+// readsOfRecommended returns the requests for the posts that recommend has noted.
+func (p *prompt) readsOfRecommended() []*pb.ReadPassagesRequest {
+	posts := &pb.Grant{}
+	for _, r := range p.recommended {
+		posts.Messages = append(posts.Messages, r.where)
+	}
+	return ReadsOf(posts)
+}
+
+// nameRecommended says which of the sources are recommendations. Of those that were left out it says nothing.
+func (p *prompt) nameRecommended() {
+	for _, r := range p.recommended {
+		same := func(s *pb.AnswerSource) bool {
+			return s.ConversationId == r.where.ConversationId && s.Seq == r.where.Seq
+		}
+		if r.Source = 1 + slices.IndexFunc(p.receipt.Sources, same); r.Source > 0 {
+			p.add(pb.AnswerReceipt_RECOMMENDATIONS, r)
+		}
+	}
+}
