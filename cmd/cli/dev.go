@@ -36,7 +36,8 @@ func (DevCmd) Help() string {
 		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
 		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
 		"If you show yourself to people nearby, they are around you. If you turn encounters on, the town plays your phone, too.\n\n" +
-		"Unless you configure an assistant, there is one called Echo, with a stand-in for a model that only quotes.\n\n" +
+		"Unless you configure an assistant, there is one called Echo, with a stand-in for a model that only quotes. " +
+		"The stand-in also pretends to translate and to transcribe, and says so.\n\n" +
 		"With --logs, days of a chat log become groups instead, in which people join, type, talk, mention, react and read, but answer nobody."
 }
 

@@ -2,12 +2,14 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"time"
 
 	"kith/gateway/assist"
 	"kith/gateway/models/standin"
+	"kith/gateway/processors"
 )
 
 // standInPace is the time for one word: slow enough to watch an answer grow, and to stop it.
@@ -35,12 +37,24 @@ func startStandIn() (*standIn, error) {
 
 func (s *standIn) stop() error { return s.server.Close() }
 
-// fill gives a configuration an assistant, unless it has one.
+// fill gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
 func (s *standIn) fill(c *Config) {
 	if len(c.Assistants) == 0 {
 		c.Assistants = map[string]assist.Config{"echo": {
 			URL: s.url, Model: standin.Model, Name: "Echo", Provider: "kith dev",
 			About: "A stand-in for a model. It only quotes what you let it read. Write “never stop” for an answer without an end.",
 		}}
+	}
+	for name, t := range c.Tenants {
+		labels := map[string]processors.Label{}
+		maps.Copy(labels, t.Processors)
+		if t.Translator.URL == "" {
+			t.Translator.URL, labels[processors.TranslatorID] = s.url, processors.Label{Name: processors.StandIn}
+		}
+		if t.Transcriber.URL == "" {
+			t.Transcriber.URL, labels[processors.TranscriberID] = s.url, processors.Label{Name: processors.StandIn}
+		}
+		t.Processors = labels
+		c.Tenants[name] = t
 	}
 }

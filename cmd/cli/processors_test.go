@@ -110,3 +110,17 @@ func TestWrongSettingsOfProcessorsAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestDevTranslatesAndTranscribesOnTheStandInUnlessItIsToldWhere(t *testing.T) {
+	c, err := Load(ConfigFlags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
+	must(t, err)
+	(&standIn{url: "http://127.0.0.1:9/v1"}).fill(&c)
+	must(t, c.Validate())
+	var got []string
+	for _, p := range c.parties("demo")[1:3] {
+		got = append(got, p.Describe(func(english string) string { return english }).Name)
+	}
+	if want := []string{"A stand-in, which only pretends", "example.com"}; !slices.Equal(got, want) {
+		t.Errorf("the translator and the transcriber are %q, want %q", got, want)
+	}
+}

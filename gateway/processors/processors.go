@@ -137,7 +137,9 @@ type Party struct {
 const (
 	// Browsers is the name of the services of Web Push.
 	Browsers = "The maker of your browser"
-	ownName  = "A service of the operator"
+	// StandIn is the name of the translator and the transcriber of kith dev.
+	StandIn = "A stand-in, which only pretends"
+	ownName = "A service of the operator"
 )
 
 // Describe returns a party for people. say translates a text.

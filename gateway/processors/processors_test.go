@@ -54,7 +54,7 @@ func TestTheRegisterShowsNoMoreOfAnAddressThanItsDomain(t *testing.T) {
 }
 
 func TestAllThatPeopleReadIsTranslated(t *testing.T) {
-	texts := []string{Browsers, ownName}
+	texts := []string{Browsers, StandIn, ownName}
 	for _, u := range uses {
 		texts = append(texts, u.title, u.purpose)
 		for _, f := range u.Fields() {
