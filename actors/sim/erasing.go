@@ -96,6 +96,8 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	d.submit(who, "Accessories.Pair", &pb.PairAccessoryRequest{Fingerprint: []byte(canary + canary), Name: canary})
 	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
 	d.submit(who, "Encounters.Report", &pb.ReportMeetingsRequest{Part: d.partNow(), Words: [][]byte{[]byte(canary + canary)}})
+	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "translation", Version: 1})
+	d.submit(who, "Translations.Spend", &pb.SpendTranslationRequest{Amount: 100})
 	for _, other := range people {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
 		them := entity.Caller{Tenant: who.Tenant, User: other, Number: entity.UserNumber(who.Tenant, other), Device: who.Device}

@@ -69,7 +69,7 @@ func tenants() map[string]*entity.Policy {
 		for key, value := range map[string]any{
 			"create_users": true, "account_id_kept": 24 * time.Hour, "account_idle_kept": entity.Unlimited,
 			"auto_delete_step": time.Second, "task_give_up": 30 * 24 * time.Hour, "upload_life": fileWait, "once_life": fileWait,
-			"tribe_grace": 24 * time.Hour,
+			"tribe_grace": 24 * time.Hour, "translates": true,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
 		} {
