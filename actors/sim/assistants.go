@@ -53,7 +53,7 @@ const maxPlayed = 4
 func (d *driver) consult() {
 	d.talk = nil
 	who := d.caller(false)
-	in := d.directWithAssistant(who)
+	in := d.w.directWithAssistant(who)
 	first := d.own(who, &pb.OpenDirectRequest{UserId: assistant})
 	if owner, id, ok := d.reign(); ok && !d.talk.channel && !d.talk.forum.tribe && d.one(2) {
 		who, in = d.caller(false), id
@@ -69,8 +69,9 @@ func (d *driver) consult() {
 	d.pause()
 }
 
-func (d *driver) directWithAssistant(who entity.Caller) uint64 {
-	return d.own(who, &pb.OpenDirectRequest{UserId: assistant}).To.ID
+func (w *world) directWithAssistant(who entity.Caller) uint64 {
+	c, _ := w.reg.OwnCall(who, &pb.OpenDirectRequest{UserId: assistant}) // Its id is valid.
+	return c.To.ID
 }
 
 func person(t entity.Tenant, user string) entity.Caller {
@@ -338,7 +339,7 @@ func (d *driver) awaitAnswers() {
 // confideQuestions makes somebody ask the canary twice, and get it as the answer. It returns the next piece of the second one.
 // Their talk must go with them, also where the messages of erased people stay.
 func (d *driver) confideQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
-	id, server := d.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
+	id, server := d.w.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
 	do := func(c *entity.Call) {
 		d.w.check.submit(c)
 		d.w.settle()
