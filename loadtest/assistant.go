@@ -48,6 +48,7 @@ type asker struct {
 	conversation uint64
 	questions    []uint64 // their seqs
 	answers      []string
+	gaps         int // in the pieces of all of them
 
 	mu      sync.Mutex // guards the field below
 	hearing *hearing
@@ -99,6 +100,9 @@ func Assistant(ctx context.Context, s *Server, p Plan, model *standin.Server) (*
 		return nil, err
 	}
 	p.Progress.clear()
+	for _, a := range l.askers {
+		r.Gaps += a.gaps
+	}
 	r.compare(short, long)
 	report := &Report{Parameters: p.parameters(), Assistant: r}
 	report.Versions, err = versions(ctx, s)
@@ -156,7 +160,7 @@ func (l *assistantLoad) meet(ctx context.Context, n int) error {
 
 // weigh measures the memory of endless answers while all of them stream, and stops them.
 func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
-	before, err := l.server.liveBytes(ctx)
+	before, _, err := l.server.liveBytes(ctx)
 	if err != nil {
 		return err
 	}
@@ -170,15 +174,14 @@ func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
 	}); err != nil {
 		return err
 	}
-	during, err := l.server.liveBytes(ctx)
-	usage, unknown := l.server.usage(ctx)
-	if err = errors.Join(err, unknown); err != nil {
+	during, rss, err := l.server.liveBytes(ctx)
+	if err != nil {
 		return err
 	}
 	if open := l.model.Open(); open != len(l.askers) {
 		return fmt.Errorf("%d answers stream at once, and not %d", open, len(l.askers))
 	}
-	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), usage.RSS
+	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), rss
 	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		stop := &pb.StopAnswerRequest{ConversationId: a.conversation, Question: a.questions[len(a.questions)-1]}
@@ -309,33 +312,40 @@ func (a *asker) await(ctx context.Context, patience time.Duration, ending pb.Gen
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	text, err := a.heard().check(a.questions[len(a.questions)-1], ending)
+	text, gaps, err := a.heard().check(a.questions[len(a.questions)-1], ending)
+	a.gaps += gaps
 	if a.answers = append(a.answers, text); err == nil && !right(text) {
 		return fmt.Errorf("the answer %.80q is not what the model has said", text)
 	}
 	return err
 }
 
-// check returns the text of an answer that has ended as one labelled message, which its pieces spell without a gap, up to
-// its end, which only the message has. The stand-in's texts are ASCII, so offsets count bytes.
-func (h hearing) check(question uint64, ending pb.Generated_Ending) (string, error) {
+// check returns the text of an answer that has ended as one labelled message, in which each piece stands at its offset, once
+// and in order. A gap is counted and is no fault, because signals may be lost. The stand-in's texts are ASCII, so offsets count bytes.
+func (h hearing) check(question uint64, ending pb.Generated_Ending) (text string, gaps int, _ error) {
 	if len(h.messages) != 1 || h.ends != 1 {
-		return "", fmt.Errorf("the answer has %d messages and has ended %d times", len(h.messages), h.ends)
+		return "", 0, fmt.Errorf("the answer has %d messages and has ended %d times", len(h.messages), h.ends)
 	}
-	if got := h.messages[0].GetGenerated().GetEnding(); got != ending {
-		return "", fmt.Errorf("the answer has ended as %v, and not as %v", got, ending)
+	label, at := h.messages[0].Generated, 0
+	if label.GetEnding() != ending {
+		return "", 0, fmt.Errorf("the answer has ended as %v, and not as %v", label.GetEnding(), ending)
 	}
-	text, at := h.messages[0].Content.GetText().GetText(), 0
+	text = h.messages[0].Content.GetText().GetText()
 	for _, p := range h.pieces {
-		if p.Question != question || p.Attempt != 1 || int(p.Offset) != at || !strings.HasPrefix(text[at:], p.Text) {
-			return "", fmt.Errorf("after %d bytes of the answer to %d comes the piece %v, which is not in its message there", at, question, p)
+		there := text[min(int(p.Offset), len(text)):]
+		outgrown := label.More && strings.HasPrefix(p.Text, there) // The message has only the beginning of an endless answer.
+		if p.Question != question || p.Attempt != 1 || int(p.Offset) < at || !strings.HasPrefix(there, p.Text) && !outgrown {
+			return "", 0, fmt.Errorf("after %d bytes of the answer to %d comes the piece %v, which is not in its message there", at, question, p)
 		}
-		at += len(p.Text)
+		if int(p.Offset) > at {
+			gaps++
+		}
+		at = int(p.Offset) + len(p.Text)
 	}
 	if len(text)-at > maxUnsignalled {
-		return "", fmt.Errorf("the pieces have only %d of the %d bytes of the message", at, len(text))
+		gaps++
 	}
-	return text, nil
+	return text, gaps, nil
 }
 
 var answerPiece, answerEnded = numberOf(&pb.AnswerPiece{}), numberOf(&pb.AnswerEnded{})

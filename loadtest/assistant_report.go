@@ -5,6 +5,7 @@ type AssistantReport struct {
 	Streams int `json:"streams"`
 	AtOnce  int `json:"long_answers_at_once"` // the most that the model has written at the same time
 	Pieces  int `json:"pieces"`               // that a long answer has more than a short one
+	Gaps    int `json:"gaps"`                 // where signals were lost, so that a client would call Assistants.Text
 
 	CPUPerShort float64 `json:"server_cpu_us_per_short_answer"` // with its question, its record and its message
 	CPUPerLong  float64 `json:"server_cpu_us_per_long_answer"`
@@ -28,7 +29,8 @@ func (r *AssistantReport) compare(short, long volley) {
 
 // rows adds the lines for people.
 func (r *AssistantReport) rows(row func(name, format string, args ...any)) {
-	row("answers", "%d stopped, %[1]d short, %[1]d long (%d at once); each is one message, which its pieces spell", r.Streams, r.AtOnce)
+	row("answers", "%d stopped, %[1]d short, %[1]d long (%d at once); each is one message", r.Streams, r.AtOnce)
+	row("signals", "each agrees with its message; %d gaps", r.Gaps)
 	row("short answer", "%.0f µs of CPU, with its question and its record", r.CPUPerShort)
 	row("long answer", "%.0f µs of CPU for %d pieces more, in %.1f signals", r.CPUPerLong, r.Pieces, r.Signals)
 	row("piece", "%.1f µs of CPU", r.CPUPerPiece)

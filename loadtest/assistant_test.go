@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -12,14 +13,15 @@ func TestALoadOfAnswersFindsPiecesThatDoNotSpellOneMessage(t *testing.T) {
 		spoil func(h *hearing)
 		want  string
 	}{
-		"nothing":        {func(*hearing) {}, ""},
-		"a lost piece":   {func(h *hearing) { h.pieces = h.pieces[1:] }, "not in its message"},
+		"nothing":        {func(*hearing) {}, "0 gaps, <nil>"},
+		"a long answer":  {func(h *hearing) { h.messages[0].Generated.More, h.pieces[1].Text = true, "two three four" }, "0 gaps, <nil>"},
+		"a lost piece":   {func(h *hearing) { h.pieces = h.pieces[1:] }, "1 gaps, <nil>"},
 		"a piece twice":  {func(h *hearing) { h.pieces = append(h.pieces, h.pieces[1]) }, "not in its message"},
 		"a wrong piece":  {func(h *hearing) { h.pieces[1].Text = "too " }, "not in its message"},
 		"a new attempt":  {func(h *hearing) { h.pieces[1].Attempt = 2 }, "not in its message"},
 		"two messages":   {func(h *hearing) { h.messages = append(h.messages, h.messages[0]) }, "2 messages"},
 		"no label":       {func(h *hearing) { h.messages[0].Generated = nil }, "has ended as"},
-		"too few pieces": {func(h *hearing) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "have only 8"},
+		"too few pieces": {func(h *hearing) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "1 gaps, <nil>"},
 	} {
 		h := &hearing{
 			ends: 1, pieces: []*pb.AnswerPiece{{Question: 7, Attempt: 1, Text: "one "}, {Question: 7, Attempt: 1, Offset: 4, Text: "two "}},
@@ -28,8 +30,9 @@ func TestALoadOfAnswersFindsPiecesThatDoNotSpellOneMessage(t *testing.T) {
 			}},
 		}
 		c.spoil(h)
-		if _, err := h.check(7, pb.Generated_COMPLETE); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("with %s the error is %v, want %q", name, err, c.want)
+		_, gaps, err := h.check(7, pb.Generated_COMPLETE)
+		if got := fmt.Sprint(gaps, " gaps, ", err); !strings.Contains(got, c.want) {
+			t.Errorf("with %s the result is %s, want %q", name, got, c.want)
 		}
 	}
 }

@@ -130,25 +130,26 @@ const (
 
 // scrape reads the usage of a server from its metrics.
 func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
-	values, err := s.metrics(ctx, metricCPU, metricRSS, metricFsyncs)
+	values, err := s.metrics(ctx, 0, metricCPU, metricRSS, metricFsyncs)
 	return Usage{
 		CPU: time.Duration(values[metricCPU] * float64(time.Second)),
 		RSS: uint64(values[metricRSS]), Fsyncs: uint64(values[metricFsyncs]),
 	}, err
 }
 
-// liveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes.
-func (s *Server) liveBytes(ctx context.Context) (float64, error) {
-	if _, err := s.page(ctx, "/debug/pprof/heap?gc=1", 0); err != nil {
-		return 0, fmt.Errorf("make the server collect its garbage: %w", err)
+// liveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes,
+// and all its memory. The server may be very busy.
+func (s *Server) liveBytes(ctx context.Context) (live float64, rss uint64, _ error) {
+	if _, err := s.page(ctx, "/debug/pprof/heap?gc=1", maxProfile); err != nil {
+		return 0, 0, fmt.Errorf("make the server collect its garbage: %w", err)
 	}
-	values, err := s.metrics(ctx, metricHeap, metricStacks)
-	return values[metricHeap] + values[metricStacks], err
+	values, err := s.metrics(ctx, maxProfile, metricHeap, metricStacks, metricRSS)
+	return values[metricHeap] + values[metricStacks], uint64(values[metricRSS]), err
 }
 
 // metrics reads some metrics of a server.
-func (s *Server) metrics(ctx context.Context, names ...string) (map[string]float64, error) {
-	text, err := s.page(ctx, "/metrics", 0)
+func (s *Server) metrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
+	text, err := s.page(ctx, "/metrics", making)
 	if err != nil {
 		return nil, err
 	}

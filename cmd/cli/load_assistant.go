@@ -32,7 +32,8 @@ func (LoadAssistantCmd) Help() string {
 
 It starts a durable server with a temporary store, and a stand-in for the model in this process. Everybody asks over a
 WebSocket: for an endless answer, which they stop, for a short one, and for a long one. An answer that is not exactly one
-message, whose pieces do not spell that message, or that is not what the model said sets the exit code to 1.`
+message, that has a piece which differs from that message, or that is not what the model said sets the exit code to 1.
+Lost signals are counted.`
 }
 
 // maxLoadPace keeps the first piece of an answer within the patience of the load: the review holds back about 70 pieces.

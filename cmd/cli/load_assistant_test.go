@@ -14,7 +14,7 @@ import (
 )
 
 func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error) {
-	model.Pace = 2 * time.Millisecond
+	model.Pace = 5 * time.Millisecond
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	plan := loadtest.Plan{Kind: "assistant", Users: 5, Pieces: 200, Pace: model.Pace}
