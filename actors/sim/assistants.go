@@ -308,10 +308,11 @@ func (t *talk) wrongText(user string, req *pb.AnswerTextRequest, reply *pb.Answe
 }
 
 func (t *talk) wrongPassage(user string, p *pb.Passage) string {
-	if !t.stands(p.Seq) || !t.may(user, p.Seq) || t.text(user, p.Seq) == nil {
+	visits := !t.present(user) && t.reads(user, p.Seq) // A stranger reads a public post.
+	if !visits && (!t.stands(p.Seq) || !t.may(user, p.Seq) || t.text(user, p.Seq) == nil) {
 		return "they may not read it"
 	}
-	raw, _ := proto.Marshal(t.text(user, p.Seq)) // It was marshalled before.
+	raw, _ := proto.Marshal(t.said[p.Seq].content) // It was marshalled before.
 	switch by := t.said[p.Seq].by; {
 	case !bytes.Contains(raw, []byte(word.FindString(p.Text))):
 		return "it has another text"
