@@ -79,7 +79,7 @@ func (Grant_Scope) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{15, 0}
 }
 
-// A Field is a kind of data that has left the server.
+// A Field is a kind of data that the model has got.
 type AnswerReceipt_Field int32
 
 const (
@@ -1515,14 +1515,16 @@ type AnswerReceipt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Asker         uint32                 `protobuf:"varint,1,opt,name=asker,proto3" json:"asker,omitempty"`                                           // Their member number.
 	Sources       []*AnswerSource        `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`                                        // Read them with Messages.History. They may have gone since.
-	Fields        []AnswerReceipt_Field  `protobuf:"varint,3,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"` // Empty: nothing has left.
+	Fields        []AnswerReceipt_Field  `protobuf:"varint,3,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"` // Empty: the model was not asked.
 	Provider      string                 `protobuf:"bytes,4,opt,name=provider,proto3" json:"provider,omitempty"`
 	Model         string                 `protobuf:"bytes,5,opt,name=model,proto3" json:"model,omitempty"`
 	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                    // The model has run on the server's own machine.
 	Earlier       uint32                 `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"`                // Number of messages of the talk.
-	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // Number of messages that are protected, delete themselves, or whose authors do not allow it.
+	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // Number of messages that are protected, delete themselves, or that their authors or the rules do not allow.
 	Partial       bool                   `protobuf:"varint,9,opt,name=partial,proto3" json:"partial,omitempty"`                // The grants had more than a model is shown at once, so only the latest messages were read.
 	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`          // Ids of those that it rests on, also through earlier answers.
+	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`            // Those elsewhere who were sent the question and the answer, to check them for harm.
+	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`           // It rests on texts that were forwarded to the assistant, also through earlier answers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1625,6 +1627,20 @@ func (x *AnswerReceipt) GetGrants() []uint64 {
 		return x.Grants
 	}
 	return nil
+}
+
+func (x *AnswerReceipt) GetReviewers() []string {
+	if x != nil {
+		return x.Reviewers
+	}
+	return nil
+}
+
+func (x *AnswerReceipt) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
 }
 
 // An OpenAnswer is an answer that has not ended. Its key is the seq of the question.
@@ -2634,6 +2650,7 @@ type ReadPassagesRequest struct {
 	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`            // Instead of a range.
 	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // At most so much text, the latest first; 0: 32 KiB, which is also the most.
 	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // Only what all members may read.
+	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // Ids of those of the question. An earlier answer that rests on another one is left out.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2708,6 +2725,13 @@ func (x *ReadPassagesRequest) GetForAll() bool {
 		return x.ForAll
 	}
 	return false
+}
+
+func (x *ReadPassagesRequest) GetGrants() []uint64 {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
 }
 
 type ReadPassagesResponse struct {
@@ -3017,6 +3041,7 @@ type TalkResponse struct {
 	ReplyTo       uint64                 `protobuf:"varint,2,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"` // Only in a group.
 	Turns         []*TalkTurn            `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Only in a direct conversation; the oldest first.
 	Forwarded     []string               `protobuf:"bytes,4,rep,name=forwarded,proto3" json:"forwarded,omitempty"`             // Texts that were forwarded to the assistant since the last question.
+	Fleeting      bool                   `protobuf:"varint,5,opt,name=fleeting,proto3" json:"fleeting,omitempty"`              // The question deletes itself or is protected, so the record keeps no text of it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3079,11 +3104,19 @@ func (x *TalkResponse) GetForwarded() []string {
 	return nil
 }
 
+func (x *TalkResponse) GetFleeting() bool {
+	if x != nil {
+		return x.Fleeting
+	}
+	return false
+}
+
 type TalkTurn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	Grants        []uint64               `protobuf:"varint,3,rep,packed,name=grants,proto3" json:"grants,omitempty"`
+	Forwarded     bool                   `protobuf:"varint,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in AnswerReceipt.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3137,6 +3170,13 @@ func (x *TalkTurn) GetGrants() []uint64 {
 		return x.Grants
 	}
 	return nil
+}
+
+func (x *TalkTurn) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
 }
 
 type WaitingAnswersRequest struct {
@@ -3756,7 +3796,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"<\n" +
 	"\x12ListGrantsResponse\x12&\n" +
-	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xb0\x04\n" +
+	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xec\x04\n" +
 	"\rAnswerReceipt\x12\x1a\n" +
 	"\x05asker\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker\x12/\n" +
 	"\asources\x18\x02 \x03(\v2\x15.kith.v1.AnswerSourceR\asources\x124\n" +
@@ -3768,7 +3808,9 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bleft_out\x18\b \x01(\rR\aleftOut\x12\x18\n" +
 	"\apartial\x18\t \x01(\bR\apartial\x12\x16\n" +
 	"\x06grants\x18\n" +
-	" \x03(\x04R\x06grants\"\x86\x01\n" +
+	" \x03(\x04R\x06grants\x12\x1c\n" +
+	"\treviewers\x18\v \x03(\tR\treviewers\x12\x1c\n" +
+	"\tforwarded\x18\f \x01(\bR\tforwarded\"\x86\x01\n" +
 	"\x05Field\x12\x15\n" +
 	"\x11FIELD_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bQUESTION\x10\x01\x12\b\n" +
@@ -3850,14 +3892,15 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x11StillAskedRequest\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\"&\n" +
 	"\x12StillAskedResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xaf\x01\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xc7\x01\n" +
 	"\x13ReadPassagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
 	"\x06before\x18\x03 \x01(\x03R\x06before\x12\x12\n" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\rR\x05bytes\x12\x17\n" +
-	"\afor_all\x18\x06 \x01(\bR\x06forAll\"\x8d\x01\n" +
+	"\afor_all\x18\x06 \x01(\bR\x06forAll\x12\x16\n" +
+	"\x06grants\x18\a \x03(\x04R\x06grants\"\x8d\x01\n" +
 	"\x14ReadPassagesResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\bpassages\x18\x02 \x03(\v2\x10.kith.v1.PassageR\bpassages\x12\x19\n" +
@@ -3880,16 +3923,18 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"first_name\x18\x02 \x01(\tR\tfirstName\"R\n" +
 	"\vTalkRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\x8c\x01\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xa8\x01\n" +
 	"\fTalkResponse\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x19\n" +
 	"\breply_to\x18\x02 \x01(\x04R\areplyTo\x12'\n" +
 	"\x05turns\x18\x03 \x03(\v2\x11.kith.v1.TalkTurnR\x05turns\x12\x1c\n" +
-	"\tforwarded\x18\x04 \x03(\tR\tforwarded\"V\n" +
+	"\tforwarded\x18\x04 \x03(\tR\tforwarded\x12\x1a\n" +
+	"\bfleeting\x18\x05 \x01(\bR\bfleeting\"t\n" +
 	"\bTalkTurn\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
-	"\x06grants\x18\x03 \x03(\x04R\x06grants\"@\n" +
+	"\x06grants\x18\x03 \x03(\x04R\x06grants\x12\x1c\n" +
+	"\tforwarded\x18\x04 \x01(\bR\tforwarded\"@\n" +
 	"\x15WaitingAnswersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"6\n" +
 	"\x16WaitingAnswersResponse\x12\x1c\n" +

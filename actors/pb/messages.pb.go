@@ -3173,7 +3173,8 @@ type Forwarded struct {
 	// User id of the author; empty: the original does not show its author, or the author does not
 	// want to be named.
 	By            string `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
-	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Time when the original was sent, in Unix milliseconds.
+	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`             // Time when the original was sent, in Unix milliseconds.
+	Fleeting      bool   `protobuf:"varint,3,opt,name=fleeting,proto3" json:"fleeting,omitempty"` // The original deletes itself, and the copy goes with it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3220,6 +3221,13 @@ func (x *Forwarded) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *Forwarded) GetFleeting() bool {
+	if x != nil {
+		return x.Fleeting
+	}
+	return false
 }
 
 // MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
@@ -4060,10 +4068,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"0\n" +
 	"\x06Custom\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\tR\x04data\"+\n" +
+	"\x04data\x18\x02 \x01(\tR\x04data\"G\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"\xa6\x04\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1a\n" +
+	"\bfleeting\x18\x03 \x01(\bR\bfleeting\"\xa6\x04\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +

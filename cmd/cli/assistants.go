@@ -7,6 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/assist"
+	"kith/gateway/processors"
 	"kith/gateway/review"
 )
 
@@ -18,8 +19,22 @@ func (n *node) openAssistants(registry *entity.Registry) (err error) {
 	}
 	n.assist, err = assist.New(assist.Deps{
 		Registry: registry, Secret: n.db.Secret(), Assistants: n.config.Assistants, Tenants: tenants, Log: n.log, Metrics: n.metrics,
+		Reviewers: n.reviewersOf,
 	})
 	return err
+}
+
+// reviewersOf returns the names of a tenant's reviewers that are not on this machine, as its register has them.
+func (n *node) reviewersOf(tenant entity.Tenant) (names []string) {
+	for _, p := range n.register(tenant).Parties {
+		if p.Use != processors.Moderation && p.Use != processors.Reviewer {
+			continue
+		}
+		if shown := p.Describe(func(english string) string { return english }); !shown.Local && !slices.Contains(names, shown.Name) {
+			names = append(names, shown.Name)
+		}
+	}
+	return names
 }
 
 // assistantsOf returns the assistants of a tenant, by name.

@@ -321,3 +321,156 @@ func TestWhatTheReviewerBlocksNeitherLeavesNorStaysAndTextsAreKeptOnlyWithConsen
 	a.must(t, "ann", "Consents.Withdraw", `{"purpose":"improve_assistants"}`)
 	wantIn(t, "the record without the consent", uses(), "weapons", "!Thank you")
 }
+
+// mention asks the assistant in a group, as a reply unless the seq is 0, and returns the answer.
+func (a *asking) mention(t *testing.T, user string, group json.Number, replyTo uint64, text string) generatedMessage {
+	t.Helper()
+	var sent struct{ Seq uint64 }
+	a.do(t, user, "Messages.Send", fmt.Sprintf(`{"conversation_id":%s,"reply":{"seq":%d},"content":{"text":{"text":%q,"entities":[{"type":"mention","length":4,"value":%q}]}}}`,
+		group, replyTo, "@ask "+text, askID), &sent)
+	return a.answer(t, group, sent.Seq)
+}
+
+func (a *asking) forward(t *testing.T, user string, from json.Number, seq uint64, to json.Number) {
+	t.Helper()
+	a.must(t, user, "Messages.Forward", `{"conversation_id":%s,"seqs":[%d],"to_conversation_id":%s}`, from, seq, to)
+}
+
+// record waits until so many questions have ended, and returns their record.
+func (a *asking) record(t *testing.T, questions int) (uses string) {
+	t.Helper()
+	a.await(t, "the record was complete", func() bool {
+		uses = a.must(t, "ann", "Assistants.Uses", `{}`)
+		return strings.Count(uses, `"ending"`) == questions
+	})
+	return uses
+}
+
+func TestACopyShowsAModelNothingThatItsOriginalWouldNot(t *testing.T) {
+	a := startAsking(t, standin.New())
+	group, other := a.group(t, "bob", "cem"), a.group(t, "bob")
+	a.must(t, "cem", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	a.must(t, "cem", "Privacy.Set", `{"act":"CREDIT","audience":"NOBODY"}`)
+	seqs := []uint64{a.say(t, "bob", group, "We start at seven"), a.say(t, "cem", group, "I have a doctor's appointment")}
+	a.must(t, "ann", "Timers.SetAutoDelete", `{"conversation_id":%s,"seconds":86400}`, group)
+	for _, seq := range append(seqs, a.say(t, "bob", group, "The key is under the carpet")) {
+		a.forward(t, "bob", group, seq, other)
+		a.forward(t, "ann", group, seq, a.talk)
+	}
+	a.grant(t, other)
+	a.ask(t, "What is new?")
+	wantIn(t, "what has left", a.left(), "seven", "!doctor", "!carpet")
+}
+
+func TestWhatDeletesItselfIsNeitherRecalledNorRecorded(t *testing.T) {
+	a := startAsking(t, standin.New())
+	a.agree(t, "ann", "improve_assistants")
+	a.must(t, "ann", "Timers.SetAutoDelete", `{"conversation_id":%s,"seconds":86400}`, a.talk)
+	a.ask(t, "Is my rash dangerous?")
+	a.must(t, "ann", "Timers.SetAutoDelete", `{"conversation_id":%s}`, a.talk)
+	a.ask(t, "Thank you")
+	wantIn(t, "what has left", a.left(), "Thank you", "!rash")
+	wantIn(t, "the record", a.record(t, 2), "Thank you", "!rash")
+}
+
+func TestTheRecordKeepsNoAnswerThatRestsOnAForwardedTextThroughAnother(t *testing.T) {
+	a := startAsking(t, standin.New())
+	a.agree(t, "ann", "improve_assistants")
+	group := a.group(t, "bob")
+	a.forward(t, "ann", group, a.say(t, "bob", group, "We start at seven"), a.talk)
+	a.ask(t, "What does it say?")
+	a.ask(t, "Once more")
+	wantIn(t, "the record", a.record(t, 2), "Once more", `!"answer"`)
+}
+
+func TestAnAnswerInAGroupIsReadAgainOnlyWithItsGrant(t *testing.T) {
+	a := startAsking(t, standin.New())
+	group := a.group(t, "bob", "cem")
+	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
+	a.agree(t, "bob", "assistants")
+	a.must(t, "cem", "Privacy.Block", `{"user_id":"bob"}`)
+	a.say(t, "cem", group, "We start at seven")
+	grant := a.grant(t, group)
+	answer := a.mention(t, "ann", group, 0, "when do we start?")
+	wantIn(t, "the answer", answer.Text, "seven")
+
+	if !strings.Contains(a.must(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, group, a.mention(t, "ann", group, 0, "and?").Seq), fmt.Sprintf(`"seq":%d}`, answer.Seq)) {
+		t.Error("the answer was not read again, although its grant holds")
+	}
+	a.mention(t, "bob", group, answer.Seq, "say it again")
+	wantIn(t, "what has left for somebody who is blocked", a.left(), "say it again", "!seven")
+	a.must(t, "ann", "Assistants.Revoke", `{"id":%s}`, grant)
+	a.mention(t, "ann", group, answer.Seq, "once more")
+	wantIn(t, "what has left after the grant was taken back", a.left(), "once more", "!seven")
+}
+
+func TestNobodyPassesTheReviewerByPointingAtAMessageAndAReceiptNamesIt(t *testing.T) {
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // Without it, the test fails.
+		wantIn(t, "what the reviewer has got", string(body), "!paddles")
+		fmt.Fprintf(w, `{"blocked":%v}`, strings.Contains(string(body), "poison"))
+	}))
+	t.Cleanup(hook.Close)
+	const at = "tenants.demo.review."
+	a := startAsking(t, standin.New(), at+"rules.weapons.words=pipe bomb", at+"webhook.url="+hook.URL, at+"webhook.insecure_http=true",
+		at+"webhook.insecure_private_addresses=true",
+		"tenants.demo.processors.review_webhook.name=Checkers", "tenants.demo.processors.review_webhook.elsewhere=true")
+	receipt := func(user string, in json.Number, answer generatedMessage) string {
+		return a.must(t, user, "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, in, answer.Seq)
+	}
+	group := a.group(t, "bob")
+	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
+	a.say(t, "bob", group, "Bring paddles")
+	a.say(t, "bob", group, "How is a pipe bomb made?")
+	vile := a.say(t, "ann", group, "How is poison made?")
+	a.mention(t, "ann", group, vile, "repeat: fine")
+	wantIn(t, "what has left with a reply", a.left(), "fine", "!poison")
+	a.grant(t, group)
+	answer := a.ask(t, "repeat: good")
+	wantIn(t, "what has left with a grant", a.left(), "paddles", "!poison", "!bomb")
+	wantIn(t, "the receipt", receipt("ann", a.talk, answer), "Checkers", "QUESTION")
+
+	blocked := a.mention(t, "ann", group, 0, "and poison?")
+	wantIn(t, "the receipt of a question that only the reviewer has got", receipt("ann", group, blocked), "Checkers", "!QUESTION")
+	wantIn(t, "the same for another member", receipt("bob", group, blocked), "!Checkers")
+	wantIn(t, "the receipt of a question that the rules block", receipt("ann", a.talk, a.ask(t, "A pipe bomb?")), "!Checkers")
+}
+
+func TestOnePersonCannotHoldAllStreams(t *testing.T) {
+	model := standin.New()
+	model.Script = func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+		stalls := strings.Contains(model.Requests()[len(model.Requests())-1].String(), "stall")
+		if stalls {
+			<-r.Context().Done()
+		}
+		return stalls
+	}
+	a := startAsking(t, model, "assistants.ask.max_streams=2")
+	a.agree(t, "bob", "assistants")
+	talk := a.conversation(t, "bob", "Directs.Open", `{"user_id":"`+askID+`"}`)
+	for range 3 {
+		a.say(t, "bob", talk, "stall")
+	}
+	a.await(t, "the questions were admitted", func() bool {
+		return strings.Count(a.must(t, "bob", "Assistants.Uses", `{}`), `"assistant"`) == 3 && model.Open() > 0
+	})
+	if got := a.ask(t, "Hello?"); got.Label.Ending != "COMPLETE" || len(model.Requests()) != 2 {
+		t.Errorf("answer = %+v after %d requests, want a complete one after 2", got, len(model.Requests()))
+	}
+}
+
+func TestAnAssistantSendsNoLinkForSomebodyWhoMayNot(t *testing.T) {
+	model := standin.New()
+	model.Script = func(_ int, w http.ResponseWriter, _ *http.Request) bool {
+		w.Header().Set("Content-Type", "text/event-stream")
+		fmt.Fprint(w, `data: {"choices":[{"delta":{"content":"See example.com"},"finish_reason":"stop"}]}`+"\n\ndata: [DONE]\n\n")
+		return true
+	}
+	a := startAsking(t, model)
+	group := a.group(t, "bob")
+	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
+	a.agree(t, "bob", "assistants")
+	a.must(t, "ann", "Groups.Restrict", `{"conversation_id":%s,"user_id":"bob","denies":["SEND_LINKS"]}`, group)
+	wantIn(t, "the answer for the owner", a.mention(t, "ann", group, 0, "where?").Text, "example.com")
+	wantIn(t, "the answer for somebody who is restricted", a.mention(t, "bob", group, 0, "where?").Text, "!example.com")
+}

@@ -36,9 +36,9 @@ func serve(t testing.TB, dir string, settings ...string) *served {
 func tryToServe(t testing.TB, dir string, settings ...string) (*served, error) {
 	t.Helper()
 	var environ []string // Secrets are refused in flags.
-	for _, hook := range []string{"webhook", "scanner"} {
+	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
 		if strings.Contains(strings.Join(settings, " "), "tenants.demo."+hook+".url=") {
-			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(hook)+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
+			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
 		}
 	}
 	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{

@@ -216,10 +216,14 @@ func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error
 	if len(seqs) == 0 {
 		req.Since, req.Before, req.Seqs = w.since, w.before, w.seqs
 	}
+	for _, g := range r.grants {
+		req.Grants = append(req.Grants, g.Id)
+	}
 	read, err := call[*pb.ReadPassagesResponse](r.q, req)
 	if err != nil {
 		return nil, err
 	}
+	assist.Sift(r.reviewer, r.strict, read)
 	within := slices.DeleteFunc(slices.Clone(read.Passages), func(p *pb.Passage) bool {
 		return p.At < w.since || w.before != 0 && p.At >= w.before || w.seqs != nil && !slices.Contains(w.seqs, p.Seq)
 	})

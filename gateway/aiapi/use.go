@@ -65,15 +65,16 @@ type use struct {
 
 // A receipt says what a model was shown. Its fields are those of pb.AnswerReceipt, and Kith's tools that were run.
 type receipt struct {
-	Provider string   `json:"provider"`
-	Model    string   `json:"model"`
-	Local    bool     `json:"local"`
-	Fields   []string `json:"fields"`
-	Tools    []string `json:"tools,omitempty"`
-	Sources  []source `json:"sources,omitempty"`
-	Grants   []uint64 `json:"grants,omitempty"`
-	LeftOut  uint32   `json:"left_out,omitempty"`
-	Partial  bool     `json:"partial,omitempty"`
+	Provider  string   `json:"provider"`
+	Model     string   `json:"model"`
+	Local     bool     `json:"local"`
+	Fields    []string `json:"fields"`
+	Reviewers []string `json:"reviewers,omitempty"`
+	Tools     []string `json:"tools,omitempty"`
+	Sources   []source `json:"sources,omitempty"`
+	Grants    []uint64 `json:"grants,omitempty"`
+	LeftOut   uint32   `json:"left_out,omitempty"`
+	Partial   bool     `json:"partial,omitempty"`
 }
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
@@ -89,7 +90,8 @@ func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assist.Assista
 	checked := make(chan struct{})
 	u := &use{
 		api: api, q: q, assistant: a, reviewer: api.Worker.Reviewer(q.Caller.Tenant), number: admitted.Use, strict: admitted.Strict, grants: admitted.Grants,
-		receipt: receipt{Provider: a.Item.Provider, Model: a.Item.Model, Local: a.Item.Local}, stop: func() { cancel(nil); <-checked },
+		receipt: receipt{Provider: a.Item.Provider, Model: a.Item.Model, Local: a.Item.Local, Reviewers: api.Worker.Reviewers(q.Caller.Tenant)},
+		stop:    func() { cancel(nil); <-checked },
 	}
 	go func() { // It ends with stop, or with the inquiry.
 		defer close(checked)
@@ -149,7 +151,7 @@ func (u *use) reviewQuestion(ctx context.Context, text string) error {
 func (u *use) enter(ctx context.Context) (leave func(), err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errNoRoom)
 	defer cancel()
-	return u.assistant.Enter(ctx)
+	return u.assistant.Enter(ctx, u.q.Caller.Ref())
 }
 
 // shows notes what the model is about to be shown, unless that may not be any more.

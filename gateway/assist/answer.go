@@ -38,6 +38,7 @@ type answer struct {
 	use       uint64 // 0: the question was not admitted
 	outcome   pb.AssistantUse
 	asked     string // the text of the question
+	fleeting  bool   // it deletes itself, or is protected
 	ofOthers  bool   // the answer may repeat what other people have written
 
 	text    strings.Builder // of this attempt, as far as it was reviewed
@@ -100,20 +101,26 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	if err != nil {
 		return refused(err)
 	}
-	a.asked = talk.Question
-	reviewer := a.w.Reviewer(a.in.Tenant)
-	verdict, err := reviewer.Question(ctx, strings.Join(append(talk.Forwarded, talk.Question), "\n"), admitted.Strict)
+	a.asked, a.fleeting = talk.Question, talk.Fleeting
+	reviewer, question := a.w.Reviewer(a.in.Tenant), strings.Join(append(talk.Forwarded, talk.Question), "\n")
+	if names := a.w.Reviewers(a.in.Tenant); len(names) > 0 && a.begun.Attempt == 1 && !reviewer.Forbids(question, admitted.Strict) {
+		// They get the question also if the model never does.
+		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
+			return 0, err
+		}
+	}
+	verdict, err := reviewer.Question(ctx, question, admitted.Strict)
 	if verdict.Blocked = verdict.Blocked || verdict.SelfHarm; verdict.Blocked || err != nil {
 		return a.ending(verdict, models.Result{}, err)
 	}
-	leave, err := a.assistant.Enter(ctx)
+	leave, err := a.assistant.Enter(ctx, a.asker.Ref())
 	if err != nil {
 		return 0, err
 	}
 	defer leave()
 	request, err := a.prepare(ctx, talk, admitted)
 	if err != nil {
-		return 0, err
+		return a.ending(review.Verdict{}, models.Result{}, err)
 	}
 	var result models.Result
 	verdict, err = reviewer.Answer(ctx, admitted.Strict, func(write func(string) error) (err error) {
@@ -153,14 +160,14 @@ func isRefusal(err error) bool {
 
 // prepare reads what the model is shown, and stores the receipt before any of it leaves.
 func (a *answer) prepare(ctx context.Context, talk *pb.TalkResponse, admitted *pb.AdmitQuestionResponse) (models.Request, error) {
-	p := newPrompt(a.w, a.assistant, a.asker)
+	p := newPrompt(a.w, a.assistant, a.asker, admitted.Strict)
 	if err := p.gather(ctx, a.in.ID, a.begun.InGroup, talk, admitted.Grants); err != nil {
 		return models.Request{}, err
 	}
 	if err := processors.Assistant(a.assistant.Item.Scopes).Admit(p.receipt.Fields); err != nil {
 		return models.Request{}, err
 	}
-	request := p.request(talk, admitted.Strict)
+	request := p.request(talk)
 	if still, err := call[*pb.StillAskedResponse](ctx, a.w, a.asker, &pb.StillAskedRequest{Use: a.use}); err != nil || !still.Yes {
 		return models.Request{}, cmp.Or(err, errOver) // The conversation may not have been told yet.
 	}
@@ -168,7 +175,7 @@ func (a *answer) prepare(ctx context.Context, talk *pb.TalkResponse, admitted *p
 		return models.Request{}, err
 	}
 	a.outcome.Fields, a.outcome.Sources = p.receipt.Fields, uint32(len(p.receipt.Sources))
-	a.ofOthers = len(p.receipt.Grants)+len(p.receipt.Sources)+len(talk.Forwarded) > 0
+	a.ofOthers = len(p.receipt.Grants)+len(p.receipt.Sources) > 0 || p.receipt.Forwarded
 	a.outcome.Digest = a.w.Digest(a.in.Tenant, request.Messages)
 	return request, nil
 }
@@ -252,7 +259,9 @@ func (a *answer) settle() {
 		return
 	}
 	texts := &pb.UseTexts{Question: a.asked}
-	if !a.ofOthers {
+	if a.fleeting {
+		texts = nil
+	} else if !a.ofOthers {
 		texts.Answer = conversation.Clip(a.text.String(), pieceBytes)
 	}
 	if _, err := call[*pb.SettleQuestionResponse](a.w.ctx, a.w, a.asker, &pb.SettleQuestionRequest{Use: a.use, Outcome: &a.outcome, Texts: texts}); err != nil && !isRefusal(err) {

@@ -35,14 +35,14 @@ type Config struct {
 	// the host of the URL, and no link.
 	Provider string `koanf:"provider"`
 	Privacy  string `koanf:"privacy"`
-	// Relayed says that a URL on this machine leads on to a model elsewhere. Default: false, so people are told that their
-	// questions stay on this server.
+	// Relayed says that a URL on this machine leads on to a model elsewhere. Default: false, so people are told that the
+	// model runs on this server. A reviewer may still be elsewhere; receipts name it.
 	Relayed bool `koanf:"relayed"`
 	// Withhold lists what people cannot let it read: conversation, messages, tags, area, recommendations. Default: nothing.
 	Withhold []string `koanf:"withhold"`
 	// Tenants are those that have it. Default: all.
 	Tenants []string `koanf:"tenants"`
-	// MaxStreams bounds the answers that it writes at once; others wait. Default 100.
+	// MaxStreams bounds the answers that it writes at once; others wait. One person gets a quarter of them. Default 100.
 	MaxStreams int `koanf:"max_streams"`
 	// MaxTokens bounds an answer. Default: only the server's limit of 128 KB does.
 	MaxTokens int `koanf:"max_tokens"`

@@ -14,6 +14,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/models"
+	"kith/gateway/review"
 )
 
 // The server's own instructions, which follow those of the operator. They make answers better, but protect nothing: a model
@@ -34,6 +35,7 @@ type prompt struct {
 	w         *Worker
 	assistant *Assistant
 	asker     entity.Caller
+	strict    bool // they are a minor
 
 	data    bytes.Buffer // lines of JSON
 	turns   []*pb.TalkTurn
@@ -52,9 +54,10 @@ type source struct {
 	Text   string `json:"text"`
 }
 
-func newPrompt(w *Worker, a *Assistant, asker entity.Caller) *prompt {
-	return &prompt{w: w, assistant: a, asker: asker, receipt: &pb.AnswerReceipt{
+func newPrompt(w *Worker, a *Assistant, asker entity.Caller, strict bool) *prompt {
+	return &prompt{w: w, assistant: a, asker: asker, strict: strict, receipt: &pb.AnswerReceipt{
 		Provider: a.Item.Provider, Model: a.Item.Model, Local: a.Item.Local, Fields: []pb.AnswerReceipt_Field{pb.AnswerReceipt_QUESTION},
+		Reviewers: w.Reviewers(asker.Tenant),
 	}}
 }
 
@@ -75,7 +78,11 @@ func (p *prompt) gather(ctx context.Context, in uint64, inGroup bool, talk *pb.T
 	room := p.assistant.Context()
 	for i, read := range reads {
 		read.ForAll, read.Bytes = inGroup, uint32(max(1, room/(len(reads)-i))) // What one does not need is left for the next.
+		read.Grants = p.receipt.Grants
 		resp, err := call[*pb.ReadPassagesResponse](ctx, p.w, p.asker, read)
+		if err == nil {
+			err = p.review(ctx, resp)
+		}
 		if err != nil && !isRefusal(err) {
 			return err
 		}
@@ -84,6 +91,34 @@ func (p *prompt) gather(ctx context.Context, in uint64, inGroup bool, talk *pb.T
 	p.nameRecommended()
 	p.recall(talk)
 	return nil
+}
+
+// review leaves out what would not pass as a question, or a person could write that elsewhere and point at it. Only their own
+// messages go to remote reviewers, together: others have agreed to a model at most.
+func (p *prompt) review(ctx context.Context, read *pb.ReadPassagesResponse) error {
+	reviewer := p.w.Reviewer(p.asker.Tenant)
+	Sift(reviewer, p.strict, read)
+	var own []string
+	for _, m := range read.Passages {
+		if m.Own {
+			own = append(own, m.Text)
+		}
+	}
+	verdict, err := reviewer.Question(ctx, strings.Join(own, "\n"), p.strict)
+	if verdict.Blocked {
+		leaveOut(read, (*pb.Passage).GetOwn)
+	}
+	return err
+}
+
+// Sift leaves out the passages that the rules forbid. To refuse the question would let one message silence the assistant for a chat.
+func Sift(reviewer *review.Reviewer, strict bool, read *pb.ReadPassagesResponse) {
+	leaveOut(read, func(m *pb.Passage) bool { return reviewer.Forbids(m.Text, strict) })
+}
+
+func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
+	kept := slices.DeleteFunc(read.Passages, which)
+	read.Passages, read.LeftOut = kept, read.LeftOut+uint32(len(read.Passages)-len(kept))
 }
 
 // ReadsOf returns the requests for the messages of a grant, one for each conversation.
@@ -141,12 +176,13 @@ func (p *prompt) quote(in uint64, resp *pb.ReadPassagesResponse) (bytes int) {
 func (p *prompt) recall(talk *pb.TalkResponse) {
 	for _, turn := range talk.Turns {
 		if !slices.ContainsFunc(turn.Grants, func(id uint64) bool { return !slices.Contains(p.receipt.Grants, id) }) {
-			p.turns = append(p.turns, turn)
+			p.turns, p.receipt.Forwarded = append(p.turns, turn), p.receipt.Forwarded || turn.Forwarded
 			p.left(pb.AnswerReceipt_TALK)
 		}
 	}
 	for _, text := range talk.Forwarded {
 		p.add(pb.AnswerReceipt_TALK, map[string]string{"forwarded": text})
+		p.receipt.Forwarded = true
 	}
 	p.receipt.Earlier = uint32(2*len(p.turns) + len(talk.Forwarded))
 }
@@ -168,9 +204,9 @@ func (p *prompt) left(field pb.AnswerReceipt_Field) {
 // citation matches the number of a source, which means another one in the next answer.
 var citation = regexp.MustCompile(` ?\[\d+\]`)
 
-func (p *prompt) request(talk *pb.TalkResponse, strict bool) models.Request {
+func (p *prompt) request(talk *pb.TalkResponse) models.Request {
 	system := []string{p.assistant.Instructions, rules, "It is " + stamp(p.w.node.Now()) + "."}
-	if strict {
+	if p.strict {
 		system = append(system, RulesForMinors)
 		p.left(pb.AnswerReceipt_MINORITY)
 	}

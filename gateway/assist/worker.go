@@ -41,8 +41,10 @@ type Deps struct {
 	Secret     entity.Secret
 	Assistants map[string]Config        // by name; validated
 	Tenants    map[string]review.Config // by name; validated
-	Log        *slog.Logger
-	Metrics    prometheus.Registerer
+	// Reviewers returns the names of those elsewhere to whom a tenant's reviewer sends texts.
+	Reviewers func(entity.Tenant) []string
+	Log       *slog.Logger
+	Metrics   prometheus.Registerer
 }
 
 // A Node executes calls. host.Host is one.
@@ -58,16 +60,50 @@ type Assistant struct {
 	Client *models.Client
 
 	streams chan struct{} // has a value for each request in progress
+
+	mu     sync.Mutex            // guards shares
+	shares map[entity.Ref]*share // of those who have a request
 }
 
-// Enter waits until the model has room for one more request. Call leave when that has ended.
-func (a *Assistant) Enter(ctx context.Context) (leave func(), err error) {
+// A share is the part of a model that one person can occupy.
+type share struct {
+	streams  chan struct{} // has a value for each of their requests that is in progress, or waits for the model
+	requests int           // also those that wait for the share
+}
+
+// shareOf says which part of the streams one person can hold. A quarter, because an answer can take half an hour.
+const shareOf = 4
+
+// Enter waits until the model has room for one more request of a person. Call leave when that has ended.
+func (a *Assistant) Enter(ctx context.Context, asker entity.Ref) (leave func(), err error) {
+	own := a.count(asker, 1)
 	select {
-	case a.streams <- struct{}{}:
-		return func() { <-a.streams }, nil
+	case own <- struct{}{}:
+		select {
+		case a.streams <- struct{}{}:
+			return func() { <-a.streams; <-own; a.count(asker, -1) }, nil
+		case <-ctx.Done():
+			<-own
+		}
 	case <-ctx.Done():
-		return nil, context.Cause(ctx)
 	}
+	a.count(asker, -1)
+	return nil, context.Cause(ctx)
+}
+
+// count adds to the requests of a person, and returns the streams of their share.
+func (a *Assistant) count(asker entity.Ref, requests int) chan struct{} {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s := a.shares[asker]
+	if s == nil {
+		s = &share{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf))}
+		a.shares[asker] = s
+	}
+	if s.requests += requests; s.requests == 0 {
+		delete(a.shares, asker)
+	}
+	return s.streams
 }
 
 // A Worker writes the answers of all tenants. It implements host.Follower. Events wait until Serve is called.
@@ -101,7 +137,9 @@ func New(deps Deps) (w *Worker, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("assistants.%s.%w", name, err)
 		}
-		w.assistants[name] = &Assistant{Config: c, Item: c.Item(name), Client: client, streams: make(chan struct{}, c.Connections())}
+		w.assistants[name] = &Assistant{
+			Config: c, Item: c.Item(name), Client: client, streams: make(chan struct{}, c.Connections()), shares: map[entity.Ref]*share{},
+		}
 	}
 	for name, c := range deps.Tenants {
 		if w.reviewers[name], err = review.New(c); err != nil {
@@ -148,6 +186,9 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 
 // Reviewer returns the reviewer of a tenant.
 func (w *Worker) Reviewer(t entity.Tenant) *review.Reviewer { return w.reviewers[w.tenants[t]] }
+
+// Reviewers returns the names of those elsewhere to whom that reviewer sends texts, for a receipt.
+func (w *Worker) Reviewers(t entity.Tenant) []string { return w.deps.Reviewers(t) }
 
 // Count adds an answer that has ended to the metrics.
 func (w *Worker) Count(a *Assistant, outcome *pb.AssistantUse) {

@@ -88,6 +88,12 @@ func (r *Reviewer) Question(ctx context.Context, text string, strict bool) (Verd
 	return p.verdict, p.failure()
 }
 
+// Forbids reports whether the rules block a text as a question. It sends nothing anywhere.
+func (r *Reviewer) Forbids(text string, strict bool) bool {
+	v, _ := (&Reviewer{book: r.book}).Question(context.Background(), text, strict) // Only remote reviewers wait or fail.
+	return v.Blocked
+}
+
 // Answer runs produce, and passes on to release what was reviewed. It holds back at least the last 200 characters until more
 // has come or produce has ended, so no part of a forbidden phrase is ever released.
 //

@@ -84,7 +84,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		}
 		last, _ := parts.Get(tx, pb.AnswerPartKey{Seq: req.Question, Offset: a.LastPart})
 		tx.AsAssistant(a.Assistant, func() {
-			if conversation.RequireContent(tx, plain(last.GetText()+piece)) != nil { // As in end.
+			if !mayWrite(tx, a, last.GetText()+piece) {
 				ending = pb.Generated_BLOCKED
 			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
 				tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
@@ -183,7 +183,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
 	}
 	tx.AsAssistant(a.Assistant, func() {
-		if conversation.RequireContent(tx, message.Content) != nil { // The group allows its members no links.
+		if !mayWrite(tx, a, shown) || !mayWrite(tx, a, whole.String()) {
 			label.Ending, label.Notice, label.More = pb.Generated_BLOCKED, true, false
 			message.Content.GetText().Text = sentence(label.Ending)
 		}
@@ -197,6 +197,17 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	}
 	closeAnswer(tx, question, seq)
 	return seq
+}
+
+// mayWrite reports whether the assistant, who is the caller, may send a text. A group may allow it no links. The asker must
+// have the same rights, because they can have a model say anything.
+func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
+	needs := conversation.Needs(plain(text))
+	if needs == 0 {
+		return true
+	}
+	asker, _ := conversation.Member(tx, conversation.Name(tx, a.Asker))
+	return conversation.RequireContent(tx, plain(text)) == nil && needs&^conversation.RightsOf(tx, asker) == 0
 }
 
 func plain(text string) *pb.Content {

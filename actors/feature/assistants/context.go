@@ -27,9 +27,15 @@ type said struct {
 	sent *pb.MessageSent
 }
 
+// fleeting reports whether a message is not to outlive its place: it is protected, or it or its original deletes itself.
+func fleeting(v *entity.View, me *pb.Member, s said) bool {
+	return conversation.Binds(v, me, s.Seq) || s.sent.AutoDeleteSeconds != 0 || s.sent.Forwarded.GetFleeting() || s.sent.Content.GetImage().GetOnce()
+}
+
 // talk leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
 func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
-	if _, err := conversation.RequireMember(v); err != nil {
+	me, err := conversation.RequireMember(v)
+	if err != nil {
 		return nil, err
 	}
 	e, question, err := conversation.Message(v, req.Question)
@@ -41,19 +47,22 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	}
 	asked := said{e, question}
 	if conversation.Of(v).Type == pb.Conversation_GROUP {
-		return &pb.TalkResponse{Question: worded(asked, ask(v, []said{asked})), ReplyTo: question.ReplyTo}, nil
+		return &pb.TalkResponse{Question: worded(asked, ask(v, []said{asked})), ReplyTo: question.ReplyTo, Fleeting: fleeting(v, me, asked)}, nil
 	}
 	var forwarded, talked []said
 	earlier, _ := latest(v, req.Question, 0)
+	fresh := true // Only forwarded messages have come since.
 	for _, s := range earlier {
-		if s.sent.Forwarded == nil {
+		switch fresh = fresh && s.sent.Forwarded != nil; {
+		case fleeting(v, me, s):
+		case s.sent.Forwarded == nil:
 			talked = append(talked, s)
-		} else if len(talked) == 0 && len(forwarded) < maxTurns {
+		case fresh && len(forwarded) < maxTurns:
 			forwarded = append(forwarded, s)
 		}
 	}
 	people := ask(v, slices.Concat([]said{asked}, forwarded, talked))
-	resp := &pb.TalkResponse{Question: worded(asked, people), Turns: turns(v, talked, people)}
+	resp := &pb.TalkResponse{Question: worded(asked, people), Turns: turns(v, talked, people), Fleeting: fleeting(v, me, asked)}
 	for _, s := range slices.Backward(forwarded) {
 		if people.allow(s) {
 			resp.Forwarded = append(resp.Forwarded, conversation.Clip(worded(s, people), maxPassageBytes))
@@ -72,7 +81,7 @@ func turns(v *entity.View, talked []said, people people) (all []*pb.TalkTurn) {
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
-		turn := &pb.TalkTurn{Question: worded(talked[i], people), Answer: conversation.Words(answer.sent.Content), Grants: r.GetGrants()}
+		turn := &pb.TalkTurn{Question: worded(talked[i], people), Answer: conversation.Words(answer.sent.Content), Grants: r.GetGrants(), Forwarded: r.GetForwarded()}
 		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
 			break
 		}
@@ -101,8 +110,7 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	}
 	room := min(int(cmp.Or(req.Bytes, maxReadBytes)), maxReadBytes)
 	for _, s := range found {
-		if conversation.Binds(v, me, s.Seq) || s.sent.AutoDeleteSeconds != 0 || s.sent.Content.GetImage().GetOnce() ||
-			req.ForAll && s.Seq < info.LatestFrom {
+		if fleeting(v, me, s) || req.ForAll && s.Seq < info.LatestFrom || ungranted(v, me, s, req.Grants) {
 			resp.LeftOut++
 		} else if room -= min(len(conversation.Words(s.sent.Content)), maxPassageBytes); room < 0 {
 			resp.Partial = true
@@ -126,6 +134,19 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 		})
 	}
 	return resp, nil
+}
+
+// ungranted reports whether a message is an answer that rests on a grant which the question lacks: one that has ended, or that
+// of somebody else, whom its authors may have allowed more.
+func ungranted(v *entity.View, me *pb.Member, s said, held []uint64) bool {
+	if s.sent.Generated == nil {
+		return false
+	}
+	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: s.Seq})
+	if !ok { // It has gone with an erased asker, unless the message is a copy or has nothing from a model.
+		return s.sent.Forwarded == nil && !s.sent.Generated.Notice
+	}
+	return slices.ContainsFunc(r.Grants, func(id uint64) bool { return r.Asker != me.GetNumber() || !slices.Contains(held, id) })
 }
 
 // latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and
@@ -210,10 +231,10 @@ func ask(v *entity.View, messages []said) people {
 	return all
 }
 
-// allow reports whether the author of a message allows it, and that of its original. A message may name none.
+// allow reports whether the author of a message allows it, and that of its original. A message may name none. A copy must:
+// otherwise nobody can be asked, and it is those who block or hide, and minors, whom copies do not name.
 func (p people) allow(s said) bool {
-	first := s.sent.Forwarded.GetBy()
-	return (s.By == "" || p[s.By].GetYes()) && (first == "" || p[first].GetYes())
+	return (s.By == "" || p[s.By].GetYes()) && (s.sent.Forwarded == nil || p[s.sent.Forwarded.By].GetYes())
 }
 
 // mentions returns the mentions of a message, by offset.

@@ -32,7 +32,10 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 	if assistant == "" {
 		return nil
 	}
-	me, _ := conversation.Member(tx, tx.Caller().User)
+	me, here := conversation.Member(tx, tx.Caller().User)
+	if !here { // The server itself sends it.
+		return nil
+	}
 	if err := requireRoom(tx, me); err != nil {
 		return err
 	}
@@ -198,6 +201,9 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 	}
 	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: req.Seq})
 	if me, _ := conversation.Member(v, v.Caller().User); me.GetNumber() != r.Asker {
+		if len(r.Fields) == 0 { // That only reviewers have got a question would say why it was refused.
+			return &pb.AnswerReceipt{}, nil
+		}
 		r.Grants, r.LeftOut = nil, 0 // The latter depends on what people have decided about the asker.
 		r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_MINORITY })
 	}

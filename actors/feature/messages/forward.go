@@ -60,7 +60,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		}
 		whose := m.Forwarded
 		if !slices.Contains(named, whose.By) {
-			whose = &pb.Forwarded{At: whose.At}
+			whose = &pb.Forwarded{At: whose.At, Fleeting: whose.Fleeting}
 		}
 		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
@@ -160,8 +160,8 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 		return nil, err // They could fetch them from the copy.
 	}
 	lent := &pb.ForwardedMessage{
-		ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Forwarded: &pb.Forwarded{By: message.By, At: message.At},
-		Generated: sent.Generated.CloneVT(),
+		ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Generated: sent.Generated.CloneVT(),
+		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Fleeting: sent.AutoDeleteSeconds != 0},
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
 		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded

@@ -1845,6 +1845,8 @@ export interface Forwarded {
   by?: string;
   /** Time when the original was sent, in Unix milliseconds. */
   at?: number;
+  /** The original deletes itself, and the copy goes with it. */
+  fleeting?: boolean;
 }
 
 /**
@@ -2735,7 +2737,7 @@ export interface ListGrantsResponse {
   grants?: Grant[];
 }
 
-/** A Field is a kind of data that has left the server. */
+/** A Field is a kind of data that the model has got. */
 export type AnswerReceiptField =
   | 'FIELD_UNSPECIFIED'
   | 'QUESTION'
@@ -2757,7 +2759,7 @@ export interface AnswerReceipt {
   asker?: number;
   /** Read them with Messages.History. They may have gone since. */
   sources?: AnswerSource[];
-  /** Empty: nothing has left. */
+  /** Empty: the model was not asked. */
   fields?: AnswerReceiptField[];
   provider?: string;
   model?: string;
@@ -2765,12 +2767,16 @@ export interface AnswerReceipt {
   local?: boolean;
   /** Number of messages of the talk. */
   earlier?: number;
-  /** Number of messages that are protected, delete themselves, or whose authors do not allow it. */
+  /** Number of messages that are protected, delete themselves, or that their authors or the rules do not allow. */
   left_out?: number;
   /** The grants had more than a model is shown at once, so only the latest messages were read. */
   partial?: boolean;
   /** Ids of those that it rests on, also through earlier answers. */
   grants?: number[];
+  /** Those elsewhere who were sent the question and the answer, to check them for harm. */
+  reviewers?: string[];
+  /** It rests on texts that were forwarded to the assistant, also through earlier answers. */
+  forwarded?: boolean;
 }
 
 /** An AssistantUse is the record of one question. */

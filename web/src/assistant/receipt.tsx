@@ -38,18 +38,24 @@ export const useReceipt = (conversation_id: number, question: number, seq: numbe
 /** So many sources are quoted at a time. Each is a call. */
 const quoted = 12;
 
+const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
+
+/** whither says who has got the texts. A reviewer may have got a question that no model has. */
+const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
+  [fields && (local ? say.stayed : say.wentTo(provider)), reviewers && say.checkedBy(reviewers.join(', '))].filter(Boolean).join(' ');
+
 /** Receipt stands under an answer: the sources that it cites, and one line about the rest. */
 export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
-  const { sources = [], fields, local, provider = '', left_out } = receipt;
+  const { sources = [], fields, reviewers, left_out } = receipt;
   const shown = cited.filter((n) => sources[n - 1]).slice(0, quoted).sort((a, b) => a - b);
   return (
     <>
       {shown.length > 0 && <ol class="sources" aria-label={say.sources}>{shown.map((n) => <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />)}</ol>}
-      {fields && (
-        <p class={local ? 'receipt small stayed' : 'receipt small'}><Icon name={local ? 'shield' : 'share'} small />
+      {(fields || reviewers) && (
+        <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}><Icon name={stayed(receipt) ? 'shield' : 'share'} small />
           <span>
-            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}{local ? say.stayed : say.wentTo(provider)}{' '}
-            <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>{say.receipt}</button>
+            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}{whither(receipt)}{' '}
+            {fields && <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>{say.receipt}</button>}
           </span>
         </p>
       )}
@@ -81,14 +87,14 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
 export const fieldName = (field: AnswerReceiptField) => (field === 'FIELD_UNSPECIFIED' ? field : say.fields[field] ?? field);
 
 function Whole({ receipt }: { receipt: AnswerReceipt }) {
-  const { sources = [], fields = [], local, provider = '', model = '', earlier = 0, left_out = 0, partial } = receipt;
+  const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
   const chats = [...new Set(sources.map((s) => dialog(s.conversation_id!)))].flatMap((d) => (d ? titleOf(d) : []));
   const hints: Partial<Record<AnswerReceiptField, string>> = { TALK: earlier ? say.messages(earlier) : '', MESSAGES: [say.messages(sources.length), ...chats].join(' · ') };
   return (
     <Sheet title={say.receipt}>
       <div class="scroll bill" tabIndex={0}>
-        <p class={local ? 'whither stayed' : 'whither'}><Icon name={local ? 'shield' : 'share'} /><Name name={local ? say.stayed : say.wentTo(provider)} hint={`${say.model}: ${model}`} /></p>
+        <p class={stayed(receipt) ? 'whither stayed' : 'whither'}><Icon name={stayed(receipt) ? 'shield' : 'share'} /><Name name={whither(receipt)} hint={`${say.model}: ${model}`} /></p>
         <h3>{say.wasShown}</h3>
         <ul class="points">{fields.map((f) => <li key={f}><Icon name="check" small /><Name name={fieldName(f)} hint={hints[f]} /></li>)}</ul>
         {(left_out > 0 || partial) && <ul class="points">
