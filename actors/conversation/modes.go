@@ -11,7 +11,7 @@ import (
 // RequireLoose returns an error if the caller must leave a message in this conversation. What holds for a
 // message also holds for all later ones.
 func RequireLoose(v entity.Viewer, seq uint64) error {
-	if len(Of(v).GetProtectedBy()) > 0 && Binds(v, person(v, v.Caller()), seq) {
+	if (len(Of(v).GetProtectedBy()) > 0 || IsThread(v)) && Binds(v, person(v, v.Caller()), seq) {
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
 	}
 	return nil
@@ -19,9 +19,13 @@ func RequireLoose(v entity.Viewer, seq uint64) error {
 
 // Binds reports whether a wish for protection holds for a member and a message. In a direct conversation, the wish
 // of the other person holds only for somebody who has taken part and whose side has been open since it was made,
-// and not for what they had with an erased person of the same id.
+// and not for what they had with an erased person of the same id. Comments are protected with their post.
 func Binds(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
+	if IsThread(v) {
+		above, err := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: info.Under, Seq: info.Post})
+		return err != nil || above.Yes
+	}
 	wishes := info.GetProtectedBy()
 	if len(wishes) == 0 || info.Type != pb.Conversation_DIRECT || m == nil || slices.Contains(wishes, m.Number) {
 		return len(wishes) > 0

@@ -275,7 +275,7 @@ func TestOnlyTheSoundOfUpToFiveMinutesLeaves(t *testing.T) {
 	b := newBureau(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
 	long, short, other := b.speaks(silence(302)), b.speaks(silence(200)), b.speaks(silence(199)) // None says how long it is.
 	b.transcribes(b.bob, long).want(t, 413, "five minutes")
-	b.answers(replies(500, "text/plain", "")) // That costs the person nothing.
+	b.answers(replies(500, "text/plain", "")) // That costs the person only the least.
 	b.transcribes(b.bob, short).want(t, 503, "does not answer")
 	b.script.Store(nil)
 	for range 2 {

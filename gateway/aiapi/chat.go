@@ -158,6 +158,11 @@ func (c *chat) prompt() models.Request {
 	rules := config.Instructions
 	if c.strict {
 		rules += "\n\n" + assist.RulesForMinors
+		for i, m := range req.Messages {
+			if m.Role == "system" { // A model obeys the later of two, so this one could lift the rules.
+				req.Messages[i].Role = "user"
+			}
+		}
 	}
 	for _, t := range tools {
 		if slices.Contains(c.req.KithTools, t.name) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -21,6 +22,10 @@ const (
 	maxTools    = 128
 	maxStops    = 4
 )
+
+// maxValues bounds the values of JSON in a body. An empty one has three bytes, but takes a hundred once it is decoded, and
+// sixty on its way to the provider. The longest talk has eight for each message.
+const maxValues = 8 * maxMessages
 
 // A chatRequest has the fields of a request that have an effect. No other one reaches the provider: not `user`, not `metadata`,
 // not the `name` of a message.
@@ -86,6 +91,9 @@ func decode(body []byte, into any) error {
 	if !utf8.Valid(body) {
 		return invalid("", "the body must be UTF-8")
 	}
+	if valuesIn(body) > maxValues {
+		return invalid("", "the body must be an object of JSON with at most %d values", maxValues)
+	}
 	var refused *httpapi.AIError
 	var mistyped *json.UnmarshalTypeError
 	switch err := json.Unmarshal(body, into); {
@@ -96,6 +104,21 @@ func decode(body []byte, into any) error {
 		return invalid(field, "%s has a value of the wrong type", field)
 	}
 	return invalid("", "the body must be an object of JSON")
+}
+
+// valuesIn counts the values in the lists and objects of JSON, without decoding it. An empty list or object counts as having one.
+func valuesIn(body []byte) (n int) {
+	for i, quoted := 0, false; i < len(body); i++ {
+		switch b := body[i]; {
+		case b == '\\':
+			i++
+		case b == '"':
+			quoted = !quoted
+		case !quoted && (b == ',' || b == '[' || b == '{'):
+			n++
+		}
+	}
+	return n
 }
 
 func invalid(param, format string, args ...any) error {
@@ -193,18 +216,13 @@ func spelled(calls []models.ToolCall) string {
 	return all.String()
 }
 
-// unquoted returns the keys and values of JSON without escapes, behind which a word could hide. From where it is not JSON,
-// it stays as it is.
+// escapes matches escapes of JSON that follow each other, so also the two halves of a character.
+var escapes = regexp.MustCompile(`(?:\\u[0-9a-fA-F]{4}|\\["\\/bfnrt])+`)
+
+// unquoted returns JSON without escapes, behind which a word could hide. It need not be valid: others read what Go does not.
 func unquoted(text string) string {
-	var all strings.Builder
-	for d := json.NewDecoder(strings.NewReader(text)); ; {
-		at := d.InputOffset()
-		token, err := d.Token()
-		if err != nil {
-			return all.String() + text[at:]
-		}
-		if s, ok := token.(string); ok {
-			all.WriteString(s + " ")
-		}
-	}
+	return escapes.ReplaceAllStringFunc(text, func(escaped string) (plain string) {
+		_ = json.Unmarshal([]byte(`"`+escaped+`"`), &plain) // These are all valid.
+		return plain
+	})
 }

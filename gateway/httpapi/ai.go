@@ -146,10 +146,8 @@ func (d *Door) inquire(x *exchange, answer func(context.Context, *Inquiry) (any,
 }
 
 func (d *Door) inquiry(x *exchange, s *events) *Inquiry {
-	var mu sync.Mutex // guards allowed
-	allowed := d.stillAllowed(x)
 	q := &Inquiry{
-		Caller: x.caller, Body: x.body, Send: s.send, MayRead: x.caller.Key() == "" || slices.Contains(x.scopes, pb.Op_READ),
+		Caller: x.caller, Body: x.body, Send: s.send, MayRead: x.mayRead(), Allowed: d.staysAllowed(x),
 		Call: func(req proto.Message) (proto.Message, error) {
 			reply, p := d.ask(x.caller, req)
 			if p != nil {
@@ -157,19 +155,33 @@ func (d *Door) inquiry(x *exchange, s *events) *Inquiry {
 			}
 			return reply, nil
 		},
-		Allowed: func() error {
-			mu.Lock()
-			defer mu.Unlock()
-			if err := allowed(); err != nil {
-				return entity.Errorf(entity.Unauthorized, "%s", err)
-			}
-			return nil
-		},
 	}
 	if x.route.below {
 		q.Model = x.last()
 	}
 	return q
+}
+
+// mayRead reports whether a caller who may write may also be shown messages.
+func (x *exchange) mayRead() bool {
+	return x.caller.Key() == "" || slices.Contains(x.scopes, pb.Op_READ)
+}
+
+// staysAllowed is stillAllowed for several goroutines. Once it has failed, it fails for all of them.
+func (d *Door) staysAllowed(x *exchange) func() error {
+	var mu sync.Mutex // guards allowed and ended
+	var ended error
+	allowed := d.stillAllowed(x)
+	return func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		if ended == nil {
+			if err := allowed(); err != nil {
+				ended = entity.Errorf(entity.Unauthorized, "%s", err)
+			}
+		}
+		return ended
+	}
 }
 
 // watch calls left if the client closes its side of the connection, or sends more before it has the response, until stop is

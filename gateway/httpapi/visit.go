@@ -26,6 +26,10 @@ type Visit struct {
 	Host      string // under which the client knows the server
 	Cookie    func(name string) string
 	SetCookie *http.Cookie // for the response, also if it is an error
+
+	// These are as in an Inquiry, and only for the Desks of Deps.
+	MayRead bool
+	Allowed func() error
 }
 
 // visit passes a request to the Desk of its service.
@@ -39,7 +43,9 @@ func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 	v := &Visit{Caller: x.caller, From: d.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
 	service, _, _ := strings.Cut(x.route.method.Name, ".")
 	desk, own := d.desks[service]
-	if !own {
+	if own {
+		v.MayRead, v.Allowed = x.mayRead(), d.staysAllowed(x)
+	} else {
 		desk = d.desk
 	}
 	reply, err := desk.Answer(v, req)

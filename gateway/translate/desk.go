@@ -137,16 +137,20 @@ func (d *Desk) Stop() {
 type visit struct {
 	*Desk
 	*tenant
-	caller entity.Caller
-	place  *pb.OriginalRequest
-	voice  bool
+	caller  entity.Caller
+	allowed func() error // fails once the device was signed out, or the key revoked
+	place   *pb.OriginalRequest
+	voice   bool
 }
 
 // Answer implements httpapi.Desk.
 func (d *Desk) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, error) {
-	v := &visit{Desk: d, tenant: d.tenants[from.Caller.Tenant], caller: from.Caller}
+	v := &visit{Desk: d, tenant: d.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
 	if req, ok := req.(*pb.TranslationOfferRequest); ok {
 		return v.offer(req), nil
+	}
+	if !from.MayRead {
+		return nil, entity.Errorf(entity.Denied, "this shows a message, so it also needs a key with the scope read")
 	}
 	if !v.count(1) {
 		return nil, entity.Errorf(entity.Exhausted, "too much is being translated at once; try again in a moment")
@@ -194,6 +198,9 @@ func (v *visit) count(change int) bool {
 
 // read returns the message, if the caller may have it sent away now.
 func (v *visit) read() (*pb.OriginalResponse, error) {
+	if err := v.allowed(); err != nil {
+		return nil, err
+	}
 	if _, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice}); err != nil {
 		return nil, err
 	}
@@ -218,10 +225,16 @@ func (v *visit) scope(language string, own bool) string {
 	return fmt.Sprintln(v.place.ConversationId, v.place.Seq, language, reader)
 }
 
-// paid takes an amount from the caller's quota, and gives it back if the other server has refused to work. An answer that
-// is endless or late has cost the operator something, and a sender can provoke it.
+// spend takes an amount from the caller's quota.
+func (v *visit) spend(amount int) error {
+	_, err := call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount)})
+	return err
+}
+
+// paid spends an amount, and gives it back if the other server is out of order. An answer that is endless or late, or
+// that refuses this message, has cost the operator something, and a sender can provoke it.
 func (v *visit) paid(amount int, do func() error) error {
-	if _, err := call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount)}); err != nil {
+	if err := v.spend(amount); err != nil {
 		return err
 	}
 	err := do()
@@ -268,7 +281,7 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 	case !ok || f.Status == http.StatusOK:
 		return failed
 	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
-		return unspent{useless} // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
+		return useless // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
 	}
 	return unspent{failed}
 }

@@ -19,7 +19,7 @@ const (
 	maxVoice, overrun = 5 * time.Minute, time.Second
 	// maxVoiceBytes bounds its file, which is in memory a few times: five minutes at 256 kbit/s.
 	maxVoiceBytes = 10 << 20
-	// leastSeconds is what a shorter recording costs.
+	// leastSeconds is what each request costs that has its file fetched, whatever comes of it.
 	leastSeconds = 10
 	// maxTranscriptBytes is four times what the fastest speaker says in five minutes.
 	maxTranscriptBytes = 64 << 10
@@ -50,6 +50,9 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 		return nil, err
 	}
 	defer end()
+	if err := v.spend(leastSeconds); err != nil {
+		return nil, err
+	}
 	sound, err := v.listen(original.Voice)
 	if err != nil {
 		return nil, err
@@ -58,7 +61,7 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	r, known := v.cache.get(own, v.Steady())
 	if !known {
 		seconds := int(min(sound.Length, maxVoice).Round(time.Second) / time.Second)
-		err = v.paid(max(seconds, leastSeconds), func() (err error) {
+		err = v.paid(max(seconds-leastSeconds, 0), func() (err error) {
 			if err := v.still(original); err != nil {
 				return unspent{err}
 			}

@@ -98,7 +98,7 @@ func nameable(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
 
 func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
 	me, err := conversation.RequireReader(v)
-	if err != nil {
+	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
 		return nil, err
 	}
 	return &pb.BoundResponse{Yes: conversation.Binds(v, me, req.Seq)}, nil
