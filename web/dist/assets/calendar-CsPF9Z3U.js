@@ -1,1 +1,0 @@
-export{t as subscribe}from"./calendar-ClaSgQ1x.js";

@@ -1,0 +1,1 @@
+export{t as translated}from"./kDY2Yqq1.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kWQD2O_-.js";

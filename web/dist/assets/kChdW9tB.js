@@ -1,0 +1,1 @@
+export{t as districts,n as middleOf,r as outlines}from"./kBY_PjzF.js";

@@ -1,0 +1,1 @@
+export{t as say}from"./k5da6T5N.js";

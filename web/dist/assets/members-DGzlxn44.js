@@ -1,1 +1,0 @@
-import{t as e}from"./crowd-D_OcFNKC.js";import{t}from"./group-ONLsmGfv.js";import{tn as n}from"./first-JvQCSCBc.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

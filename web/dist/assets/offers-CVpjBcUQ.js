@@ -1,1 +1,0 @@
-import{sn as e}from"./first-JvQCSCBc.js";var t=e({key:`discovers`,first:!0,events:[],after:e=>e,ask:async e=>!!(await e(`Consents.List`,{})).consents?.some(e=>e.purpose===`listed_page`)});export{t};

@@ -1,1 +1,0 @@
-export{t as Person}from"./person-IqYr00Wj.js";

@@ -1,1 +1,0 @@
-import{Nt as e,pt as t,rt as n,tn as r}from"./first-JvQCSCBc.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(e,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:t(i)}),r(`p`,{class:`small soft`,children:n(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

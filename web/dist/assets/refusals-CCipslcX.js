@@ -1,1 +1,0 @@
-export{t as translated}from"./refusals-DFQPVYOd.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./shortcuts-DN5RJp6U.js";

@@ -1,1 +1,0 @@
-import{Hn as e,Kn as t,Zt as n}from"./first-JvQCSCBc.js";import{t as r}from"./all-DQpC4jd6.js";var i=e=>n(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{t(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-DqpIXuHu.js";import{Lr as n}from"./first-JvQCSCBc.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-zvM9gcnV.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-j3ITva8p.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-8f6nQ222.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{Lr as e}from"./first-JvQCSCBc.js";import{n as t,t as n}from"./load-DqpIXuHu.js";var r=await n(n=>t(Object.assign({"./text/en.ts":()=>e(()=>import(`./en-CJHEGKxT.js`),[]),"./text/ru.ts":()=>e(()=>import(`./ru-gRL1KqRX.js`),[]),"./text/zh.ts":()=>e(()=>import(`./zh-Dg1rYVV-.js`),[])}),`./text/${n}.ts`,3));export{r as t};

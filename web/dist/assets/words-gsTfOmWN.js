@@ -1,1 +1,0 @@
-import{n as e,t}from"./load-DqpIXuHu.js";import{Lr as n}from"./first-JvQCSCBc.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./en-D96OYr2Y.js`),[]),"./text/ru.ts":()=>n(()=>import(`./ru-DMqCVmER.js`),[]),"./text/zh.ts":()=>n(()=>import(`./zh-D5zC2vtp.js`),[])}),`./text/${t}.ts`,3));export{r as t};
