@@ -162,25 +162,14 @@ func validateLength(p *entity.Policy, noun, text string, units int) error {
 func Fit(v entity.Viewer, text string) string {
 	const around = 64 // bytes of protobuf and JSON
 	fits := func(n int) bool {
-		t := Clip(text, n)
+		t := entity.Clip(text, n)
 		return validateLength(v.Policy(), "text", t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
 			validateSize(v.Policy(), "message", &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: t}}}) == nil
 	}
 	if fits(len(text)) {
 		return text
 	}
-	return Clip(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
-}
-
-// Clip returns the beginning of a text, of at most so many bytes. It does not cut a character.
-func Clip(text string, bytes int) string {
-	if bytes >= len(text) {
-		return text
-	}
-	for bytes > 0 && !utf8.RuneStart(text[bytes]) {
-		bytes--
-	}
-	return text[:bytes]
+	return entity.Clip(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
 }
 
 // Words returns the text or the caption of a content.

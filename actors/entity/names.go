@@ -61,3 +61,14 @@ func ParsePhoneNumber(text string) (digits uint64, ok bool) {
 	digits, err := strconv.ParseUint(rest, 10, 64) // It accepts only digits.
 	return digits, plus && err == nil && rest[0] != '0' && len(rest) >= shortest && len(rest) <= longest
 }
+
+// Clip returns the longest beginning of a text that has at most most bytes and only whole characters.
+func Clip(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	for most > 0 && !utf8.RuneStart(text[most]) {
+		most--
+	}
+	return text[:max(most, 0)]
+}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/assist"
 	"kith/gateway/httpapi"
@@ -180,7 +181,7 @@ func (c *chat) prompt() models.Request {
 
 // within writes as much of a text as the answer has room for.
 func (c *chat) within(text string, write func(string) error) error {
-	fits := models.Clip(text, c.assistant.Client.Limits().Bytes-c.written)
+	fits := entity.Clip(text, c.assistant.Client.Limits().Bytes-c.written)
 	c.written += len(fits)
 	if err := write(fits); err != nil || fits == text {
 		return err

@@ -227,7 +227,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 		a.written = 0
 	}
 	for last := false; !last; {
-		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: conversation.Clip(a.text.String()[a.written:], pieceBytes)}
+		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Clip(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
 			req.Ending, ctx = ending, a.w.ctx // AnswerEnded may come before the reply.
 		}
@@ -262,7 +262,7 @@ func (a *answer) settle() {
 	if a.fleeting {
 		texts = nil
 	} else if !a.ofOthers {
-		texts.Answer = conversation.Clip(a.text.String(), pieceBytes)
+		texts.Answer = entity.Clip(a.text.String(), pieceBytes)
 	}
 	if _, err := call[*pb.SettleQuestionResponse](a.w.ctx, a.w, a.asker, &pb.SettleQuestionRequest{Use: a.use, Outcome: &a.outcome, Texts: texts}); err != nil && !isRefusal(err) {
 		a.w.deps.Log.Warn("the record of a question stays without its end", "error", err)

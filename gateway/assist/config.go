@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,8 +11,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
 	"kith/gateway/models"
+	"kith/gateway/processors"
 )
 
 // Config describes one assistant.
@@ -32,7 +31,7 @@ type Config struct {
 	// Instructions come before each question.
 	Instructions string `koanf:"instructions"`
 	// Provider says who runs the model, and Privacy links to their privacy policy. People see both before they ask. Default:
-	// the host of the URL, and no link.
+	// the domain of the URL, and no link.
 	Provider string `koanf:"provider"`
 	Privacy  string `koanf:"privacy"`
 	// Relayed says that a URL on this machine leads on to a model elsewhere. Default: false, so people are told that the
@@ -99,13 +98,10 @@ func (c Config) Context() int { return int(cmp.Or(c.ContextBytes, defaultContext
 
 // Item returns what people are told about the assistant of a name.
 func (c Config) Item(name string) *pb.AssistantItem {
-	host := ""
-	if u, err := url.Parse(c.URL); err == nil {
-		host = u.Hostname()
-	}
+	who, local := processors.Party{Address: c.URL, Label: processors.Label{Name: c.Provider, Elsewhere: c.Relayed}}.Who()
 	item := &pb.AssistantItem{
 		UserId: entity.AssistantPrefix + name, Name: cmp.Or(c.Name, name), About: c.About, Model: c.Model,
-		Provider: cmp.Or(c.Provider, host), Privacy: c.Privacy, Local: limit.IsLoopback(host) && !c.Relayed,
+		Provider: who, Privacy: c.Privacy, Local: local,
 	}
 	for scope := pb.Grant_CONVERSATION; pb.Grant_Scope_name[int32(scope)] != ""; scope++ {
 		if !slices.ContainsFunc(c.Withhold, func(s string) bool { return strings.EqualFold(s, scope.String()) }) {

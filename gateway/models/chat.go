@@ -13,6 +13,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"kith/actors/entity"
 )
 
 // A Message is one turn of a chat, as the API spells it.
@@ -272,7 +274,7 @@ func (a *answer) take(c *chunk) error {
 
 // say writes as much of a text as the limit allows.
 func (a *answer) say(text string) error {
-	fits := Clip(text, a.limits.Bytes-a.size)
+	fits := entity.Clip(text, a.limits.Bytes-a.size)
 	if fits != "" {
 		a.size += len(fits)
 		a.silence.Stop()

@@ -10,6 +10,8 @@ import (
 	"mime/multipart"
 	"net/textproto"
 	"strings"
+
+	"kith/actors/entity"
 )
 
 const (
@@ -150,7 +152,7 @@ func (c *Client) Transcribe(ctx context.Context, audio Audio) (string, error) {
 	}
 	text := strings.TrimSpace(*reply.Text)
 	if len(text) > c.limits.Bytes {
-		return Clip(text, c.limits.Bytes), ErrTooLarge
+		return entity.Clip(text, c.limits.Bytes), ErrTooLarge
 	}
 	return text, nil
 }

@@ -8,17 +8,6 @@ import (
 	"unicode/utf8"
 )
 
-// Clip returns the longest beginning of a text that has at most most bytes and only whole characters.
-func Clip(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-	for most > 0 && !utf8.RuneStart(text[most]) {
-		most--
-	}
-	return text[:max(most, 0)]
-}
-
 // quoted is a string of JSON as it was sent, without its quotes. Package json would replace each half of a character
 // that is split over two pieces.
 type quoted string

@@ -142,12 +142,18 @@ const (
 	ownName = "A service of the operator"
 )
 
+// Who returns what people are told that the party is called, and whether it runs on this machine.
+func (p Party) Who() (name string, local bool) {
+	host := hostOf(p.Address)
+	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && limit.IsLoopback(host) && !p.Elsewhere
+}
+
 // Describe returns a party for people. say translates a text.
 func (p Party) Describe(say func(string) string) *pb.Processor {
-	host := hostOf(p.Address)
+	name, local := p.Who()
 	shown := &pb.Processor{
-		Id: p.ID, Name: say(cmp.Or(p.Name, domainOf(host), ownName)), Title: say(p.Use.title), Purpose: say(p.Use.purpose),
-		Privacy: p.Privacy, Local: host != "" && limit.IsLoopback(host) && !p.Elsewhere,
+		Id: p.ID, Name: say(name), Title: say(p.Use.title), Purpose: say(p.Use.purpose),
+		Privacy: p.Privacy, Local: local,
 	}
 	if p.Called != "" {
 		shown.Title += " · " + p.Called

@@ -78,7 +78,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
 	}
 	if req.Text != "" && req.Offset == a.Length {
-		piece := conversation.Clip(req.Text, maxAnswerBytes-int(a.Bytes))
+		piece := entity.Clip(req.Text, maxAnswerBytes-int(a.Bytes))
 		if len(piece) < len(req.Text) && keepsText(ending) {
 			ending = pb.Generated_TOO_LARGE
 		}
@@ -110,7 +110,7 @@ func grow(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 // store writes a text as parts from a key on, and returns the offset of the last one.
 func store(tx *entity.Tx, key pb.AnswerPartKey, text string) (last uint32) {
 	for last = key.Offset; text != ""; {
-		part := conversation.Clip(text, partBytes)
+		part := entity.Clip(text, partBytes)
 		parts.Put(tx, key, &pb.AnswerPart{Text: part})
 		last, text = key.Offset, text[len(part):]
 		key.Offset += uint32(conversation.UTF16Units(part))

@@ -65,7 +65,7 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	resp := &pb.TalkResponse{Question: worded(asked, people), Turns: turns(v, talked, people), Fleeting: fleeting(v, me, asked)}
 	for _, s := range slices.Backward(forwarded) {
 		if people.allow(s) {
-			resp.Forwarded = append(resp.Forwarded, conversation.Clip(worded(s, people), maxPassageBytes))
+			resp.Forwarded = append(resp.Forwarded, entity.Clip(worded(s, people), maxPassageBytes))
 		}
 	}
 	return resp, nil
@@ -130,7 +130,7 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 		}
 		resp.Passages = append(resp.Passages, &pb.Passage{
 			Seq: s.Seq, At: s.At, From: people[s.By].GetFirstName(), Own: s.By == v.Caller().User,
-			Text: conversation.Clip(worded(s, people), maxPassageBytes),
+			Text: entity.Clip(worded(s, people), maxPassageBytes),
 		})
 	}
 	return resp, nil

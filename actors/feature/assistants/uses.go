@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -145,7 +144,7 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 	uses.Put(tx, key, use)
 	if req.Texts != nil && !q.Withdrawn && user.Consented(tx, improving) && user.LastConsent(tx, improving.Name).At <= use.At && !user.Minor(tx) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
-			Question: conversation.Clip(req.Texts.Question, maxKeptBytes), Answer: conversation.Clip(req.Texts.Answer, maxKeptBytes),
+			Question: entity.Clip(req.Texts.Question, maxKeptBytes), Answer: entity.Clip(req.Texts.Answer, maxKeptBytes),
 		})
 	}
 	return &pb.SettleQuestionResponse{}, nil
