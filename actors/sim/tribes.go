@@ -191,6 +191,9 @@ func (t *talk) owner() string {
 func (d *driver) peek() {
 	if post := d.choosePost(); post != 0 {
 		d.peekAt(post, d.w.check.submit)
+		for _, user := range d.shuffled()[:2] {
+			d.planOwn(d.talk.as(user), &pb.ViewPostsRequest{ConversationId: d.talk.ref.ID, Seqs: []uint64{post}})
+		}
 	}
 }
 
