@@ -207,6 +207,8 @@ type Tenant struct {
 	RunBy string `koanf:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `koanf:"webhook"`
+	// Scanner looks at each file before others can fetch it. Default: none.
+	Scanner files.Scanner `koanf:"scanner"`
 	// Translator translates messages for people who turn that on. Default: none.
 	Translator translate.Translator `koanf:"translator"`
 	// Transcriber writes down voice messages for people who turn that on. Default: none.
@@ -214,8 +216,6 @@ type Tenant struct {
 	// Processors has the names and the privacy policies of those who get data, by their ids in the
 	// register. Who is in the register follows from the other settings.
 	Processors map[string]processors.Label `koanf:"processors"`
-	// Scanner looks at each file before others can fetch it. Default: none.
-	Scanner files.Scanner `koanf:"scanner"`
 	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
 	Push push.Config `koanf:"push"`
 	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.

@@ -129,8 +129,9 @@ func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
 		try("nobody", false, nil)
 		try("a person", m.AsUser != "", bearer(ann))
 		try("a person as another", false, bearer(ann, "bob"))
+		needsTwo := m.Name == "Translations.Translate" || m.Name == "Translations.Transcribe" // They spend a quota, and show a message.
 		for scope, key := range keys {
-			try(scope+" as a user", scope == m.AsUser, bearer(key, "bob"))
+			try(scope+" as a user", scope == m.AsUser && !needsTwo, bearer(key, "bob"))
 			try(scope+" as the tenant", scope == m.AsTenant, bearer(key))
 		}
 	}
