@@ -31,7 +31,7 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
 }
 
 const ofNearby = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings || purpose === 'interests';
-const forAdults = (c: ConsentItem) => ofNearby(c) || c.purpose === 'listed_page' || c.purpose === 'recommendations';
+const forAdults = (c: ConsentItem) => ofNearby(c) || ['listed_page', 'recommendations', 'improve_assistants'].includes(c.purpose ?? '');
 
 /** WardPurposes are for what the data of a child may be used, one row for each purpose. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (

@@ -45,7 +45,6 @@ export const en = {
   neverAgreed: 'You have not agreed to anything yet.',
   wardPurposes: {
     assistants: { name: 'Assistants', says: 'To send their questions, and what they let an assistant read, to its model, if they agree, too.' },
-    improve_assistants: { name: 'Their texts, to improve assistants', says: 'To keep their questions and the answers in the record, if they agree, too.' },
     contacts: { name: 'Contacts on their phone', says: 'To show them who is here, if they agree, too.' },
     push: { name: 'Notifications on their devices', says: 'To tell them of messages, through the service of the device’s maker, if they agree, too.' },
     translation: { name: 'Translation', says: 'To send the text of messages that they choose to a translator, if they agree, too.' },

@@ -47,7 +47,6 @@ export const zh: Words = {
   neverAgreed: '你还没有同意过任何内容。',
   wardPurposes: {
     assistants: { name: '助手', says: '在孩子也同意时，用来把孩子的问题和允许助手读取的内容发送给模型。' },
-    improve_assistants: { name: '孩子的文字，用于改进助手', says: '在孩子也同意时，用来在记录中保留孩子的问题和回答。' },
     contacts: { name: '孩子的手机通讯录', says: '在孩子也同意时，用来告诉孩子其中谁在这里。' },
     push: { name: '孩子设备上的通知', says: '在孩子也同意时，用来经由设备厂商的服务通知孩子有新消息。' },
     translation: { name: '翻译', says: '在孩子也同意时，用来把孩子选择的消息文字发给翻译服务。' },

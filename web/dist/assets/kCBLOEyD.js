@@ -1,1 +1,0 @@
-import{t as e}from"./kWQD2O_-.js";import{t}from"./kCZYhjWh.js";import{mn as n}from"./first-DRaZY_rd.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

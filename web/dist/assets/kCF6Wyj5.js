@@ -1,0 +1,1 @@
+export{t as say}from"./kB0bRtX8.js";

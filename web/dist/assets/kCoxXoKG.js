@@ -1,1 +1,0 @@
-export{t as say}from"./k5da6T5N.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kC48PP4o.js";

@@ -1,1 +1,0 @@
-import{At as e,ui as t}from"./first-DRaZY_rd.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,0 +1,1 @@
+export{o as position}from"./kdDqx7r9.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kImnlcbH.js","assets/first-DRaZY_rd.js","assets/first-DHJByErh.css","assets/kDezk4a3.js","assets/kDw4GFc4.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kr_0yk3u.js";import{ri as n}from"./first-DRaZY_rd.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kImnlcbH.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDezk4a3.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDw4GFc4.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

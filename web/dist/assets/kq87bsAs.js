@@ -1,1 +1,0 @@
-export{t as DueStrip,n as Reminders}from"./ky2m1X85.js";
