@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"unicode/utf8"
+
+	"kith/actors/entity"
 )
 
 // An Opcode is the type of a WebSocket frame.
@@ -360,13 +362,7 @@ func AppendClose(dst []byte, code uint16, reason string) []byte {
 	if code == 0 {
 		return append(dst, finBit|byte(Close), 0)
 	}
-	if len(reason) > maxReasonBytes {
-		cut := maxReasonBytes
-		for cut > 0 && !utf8.RuneStart(reason[cut]) {
-			cut--
-		}
-		reason = reason[:cut]
-	}
+	reason = entity.Clip(reason, maxReasonBytes)
 	dst = append(dst, finBit|byte(Close), byte(2+len(reason)))
 	return append(binary.BigEndian.AppendUint16(dst, code), reason...)
 }

@@ -125,13 +125,13 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 			resp.LeftOut++
 			continue
 		}
-		if _, here := conversation.Member(v, v.Caller().User); here { // It may have been renamed since they have left.
-			resp.Name = info.Name
-		}
 		resp.Passages = append(resp.Passages, &pb.Passage{
 			Seq: s.Seq, At: s.At, From: people[s.By].GetFirstName(), Own: s.By == v.Caller().User,
 			Text: entity.Clip(worded(s, people), maxPassageBytes),
 		})
+	}
+	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // It may have been renamed since they have left.
+		resp.Name = info.Name
 	}
 	return resp, nil
 }
@@ -174,10 +174,8 @@ func latest(v *entity.View, below uint64, since int64) (found []said, more bool)
 // chosen returns those of some messages that the caller may read, the latest first.
 func chosen(v *entity.View, seqs []uint64) (found []said) {
 	reach := v.Reach(v.Caller())
-	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
-		if e := v.Event(seq); e != nil {
-			found = appendVisible(found, v.Visible(e, reach))
-		}
+	for _, e := range eventsAt(v, seqs) {
+		found = appendVisible(found, v.Visible(e, reach))
 	}
 	return found
 }
@@ -185,12 +183,22 @@ func chosen(v *entity.View, seqs []uint64) (found []said) {
 // public is chosen for somebody who is not a member, and so reads only public posts.
 func public(v *entity.View, seqs []uint64) (found []said) {
 	reader := conversation.ReaderOf(v, v.Caller())
-	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
-		if e := v.Event(seq); e != nil && reader.Reads(e) {
+	for _, e := range eventsAt(v, seqs) {
+		if reader.Reads(e) {
 			found = appendVisible(found, e)
 		}
 	}
 	return found
+}
+
+// eventsAt returns the events with some seqs, each once and the latest first. It does not decide who may read them.
+func eventsAt(v *entity.View, seqs []uint64) (events []*entity.Event) {
+	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
+		if e := v.Event(seq); e != nil {
+			events = append(events, e)
+		}
+	}
+	return events
 }
 
 func appendVisible(found []said, e *entity.Event) []said {

@@ -15,7 +15,7 @@ import (
 
 // Feature is polls.
 var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
-	conversation.Content(mark, conversation.ContentRules{}), // Only this feature sends polls.
+	conversation.Content(conversation.PollMark, conversation.ContentRules{}), // Only this feature sends polls.
 	entity.Command(create),
 	entity.Command(vote),
 	entity.Command(closeNow),
@@ -27,7 +27,7 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, Trial: entity.Trial{
 	Values:   map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}},
-	Mark:     mark,
+	Mark:     conversation.PollMark,
 	Together: []string{"Polls.Create", "Polls.Vote"},
 }}
 
@@ -40,8 +40,6 @@ const (
 	// maxOpenSeconds is the longest time until a poll closes by itself: a twelfth of a year.
 	maxOpenSeconds = 2_628_000
 )
-
-const mark = conversation.PollMark
 
 var (
 	polls   = entity.TableBy[pb.PollKey]()
@@ -105,7 +103,7 @@ func validate(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.Content, error) {
 		}
 	}
 	message := text(req)
-	return message, conversation.ValidateContent(tx, message, mark)
+	return message, conversation.ValidateContent(tx, message, conversation.PollMark)
 }
 
 // text returns the poll as a text, for clients that do not support polls and for the tenant's
@@ -115,7 +113,7 @@ func text(req *pb.CreatePollRequest) *pb.Content {
 	for i, option := range req.Options {
 		all += "\n" + strconv.Itoa(i+1) + ". " + option
 	}
-	question := &pb.TextEntity{Type: mark, Length: uint32(conversation.UTF16Units(req.Question))}
+	question := &pb.TextEntity{Type: conversation.PollMark, Length: uint32(conversation.UTF16Units(req.Question))}
 	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: all, Entities: []*pb.TextEntity{question}}}}
 }
 
