@@ -65,26 +65,51 @@ type page struct {
 	Method             *method       // nil for other pages
 }
 
-// pages returns the pages that are not about one method.
-func (s *site) pages() []page {
+// A chapter has the pages for one kind of reader.
+type chapter struct {
+	Title string
+	Pages []page
+}
+
+// chapters returns the pages that are not about one method.
+func (s *site) chapters() []chapter {
 	guide := func(name, about string) page {
 		text := string(read(name + ".md"))
 		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
 		return page{Name: name, Title: title, About: about, text: func() string { return text }}
 	}
-	return []page{
-		guide("guide", "From an empty folder to a chat on a phone."),
-		guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
-		guide("sync", "How a client misses nothing, however long it was away."),
-		guide("client", "What goes over the socket, for those without an SDK."),
-		guide("files", "Pictures, voice, films and documents: uploading, sending and fetching them."),
-		guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),
-		guide("assistants", "Models that answer in conversations: what they read, how answers stream, and who reviews them."),
-		guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
-		guide("ai", "Assistants for programs that speak the OpenAI API."),
-		{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
-		{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
-		{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},
+	return []chapter{
+		{"Building an app", []page{
+			guide("guide", "From an empty folder to a chat on a phone."),
+			guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
+			guide("sync", "How a client misses nothing, however long it was away."),
+			guide("client", "What goes over the socket, for those without an SDK."),
+			guide("backend", "Server keys, with which your own server calls the same methods."),
+			guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
+		}},
+		{"What Kith does", []page{
+			guide("accounts", "Signing up and in, and what happens when a phone is stolen."),
+			guide("people", "Devices, ages, terms, consents, contacts, a copy of all data, and erasure."),
+			guide("files", "Pictures, voice, films and documents: uploading, sending and fetching them."),
+			guide("tribes", "Roles, posts, comments, gatherings, albums, the feed and public pages."),
+			guide("rooms", "Many people at one moment, with nothing stored."),
+			guide("nearby", "People and places around, encounters, live locations, and what each lets others know."),
+			guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),
+			guide("search", "Finding messages and people, what one has missed, and reminders."),
+			guide("assistants", "Models that answer in conversations: what they read, how answers stream, and who reviews them."),
+			guide("ai", "Assistants for programs that speak the OpenAI API."),
+			guide("translation", "Messages in another language, and voice as text."),
+		}},
+		{"Operating", []page{
+			guide("operating", "TLS, settings, monitoring, backups, and every command."),
+			guide("guarantees", "What is promised, and how far each promise goes."),
+		}},
+		{"Reference", []page{
+			{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
+			{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
+			{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},
+			guide("glossary", "Our words, and what others call these things."),
+		}},
 	}
 }
 
@@ -97,7 +122,10 @@ func (s *site) files() map[string]func() []byte {
 		home + "/docs.css":       func() []byte { return append([]byte(web.Look), read("look/docs.css")...) },
 		home + "/docs.js":        func() []byte { return read("look/docs.js") },
 	}
-	pages := append(s.pages(), page{Name: "index", Title: "Build on Kith", text: s.indexPage})
+	pages := []page{{Name: "index", Title: "Build on Kith", text: s.indexPage}}
+	for _, c := range s.chapters() {
+		pages = append(pages, c.Pages...)
+	}
 	for _, m := range s.methods {
 		pages = append(pages, page{Name: m.Name, Title: m.Name, Method: m, text: func() string { return s.methodPage(m) }})
 	}

@@ -21,17 +21,23 @@ func (s *site) html(p page) []byte {
 	var body, whole bytes.Buffer
 	check(markdown.Renderer().Render(&body, written, tree))
 	check(s.layout.Execute(&whole, map[string]any{
-		"Page": p, "Body": template.HTML(body.String()), "Pages": s.pages(), "Services": s.services(), "Development": s.Development,
+		"Page": p, "Body": template.HTML(body.String()), "Chapters": s.chapters(), "Services": s.services(), "Development": s.Development,
 	}))
 	return whole.Bytes()
 }
 
 // link lets links to Markdown files lead to their pages, and makes links of the names of methods and events.
+// A server does not have Kith's source, so of a link to that only the text is left.
 func (s *site) link(n ast.Node, written []byte) {
 	switch n := n.(type) {
 	case *ast.Link:
 		if name, place, ok := strings.Cut(string(n.Destination), ".md"); ok && !strings.Contains(name, "/") {
 			n.Destination = []byte(home + "/" + name + place)
+		} else if bytes.HasPrefix(n.Destination, []byte("../")) {
+			for n.HasChildren() {
+				n.Parent().InsertBefore(n.Parent(), n, n.FirstChild())
+			}
+			n.Parent().RemoveChild(n.Parent(), n)
 		}
 	case *ast.CodeSpan:
 		if name, ok := n.FirstChild().(*ast.Text); ok {

@@ -32,9 +32,12 @@ func cell(comment string) string { return strings.ReplaceAll(prose(oneLine(comme
 
 func (s *site) indexPage() string {
 	var b text
-	b.line("# Build on Kith\n\n%s\n", summary)
-	for _, p := range s.pages() {
-		b.line("- [%s](%s.md) %s", p.Title, p.Name, p.About)
+	b.line("# Build on Kith\n\n%s", summary)
+	for _, c := range s.chapters() {
+		b.line("\n## %s\n", c.Title)
+		for _, p := range c.Pages {
+			b.line("- [%s](%s.md) %s", p.Title, p.Name, p.About)
+		}
 	}
 	b.line("- [OpenAPI](%s) For generators of clients. Language models read [llms.txt](%s).", openAPIPath, llmsPath)
 	for _, service := range s.services() {
@@ -49,9 +52,12 @@ func (s *site) indexPage() string {
 // llms returns the index in the format of llmstxt.org.
 func (s *site) llms() []byte {
 	var b text
-	b.line("# Kith\n\n> %s\n\n## Guides\n", summary)
-	for _, p := range s.pages() {
-		b.line("- [%s](%s/%s.md): %s", p.Title, home, p.Name, p.About)
+	b.line("# Kith\n\n> %s", summary)
+	for _, c := range s.chapters() {
+		b.line("\n## %s\n", c.Title)
+		for _, p := range c.Pages {
+			b.line("- [%s](%s/%s.md): %s", p.Title, home, p.Name, p.About)
+		}
 	}
 	b.line("- [OpenAPI](%s): All methods and types as JSON.\n\n## Methods\n", openAPIPath)
 	for _, m := range s.methods {

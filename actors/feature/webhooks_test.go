@@ -13,8 +13,7 @@ import (
 	"kith/actors/pb"
 )
 
-// The README lists the types of events that webhooks send.
-func TestTheREADMEListsWhatWebhooksSend(t *testing.T) {
+func TestTheGuideListsWhatWebhooksSend(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -24,24 +23,16 @@ func TestTheREADMEListsWhatWebhooksSend(t *testing.T) {
 		words := regexp.MustCompile("([a-z])([A-Z])").ReplaceAllString(string(e.ProtoReflect().Descriptor().Name()), "$1.$2")
 		sent = append(sent, strings.ToLower(words))
 	}
-	readme, err := os.ReadFile("../../README.md")
+	guide, err := os.ReadFile("../../docs/webhooks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, list, _ := strings.Cut(string(readme), "with the event as clients receive it. The types are")
-	list, _, _ = strings.Cut(list, "To receive them")
 	var listed []string
-	for _, name := range regexp.MustCompile("`([a-z.]+)`").FindAllStringSubmatch(list, -1) {
-		listed = append(listed, name[1])
+	for _, row := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(string(guide), -1) {
+		listed = append(listed, regexp.MustCompile(`[a-z]+\.[a-z]+`).FindAllString(row, -1)...)
 	}
 	if !slices.Equal(sent, listed) {
-		t.Errorf("webhooks send %q, and the README says %q", sent, listed)
-	}
-	guide, err := os.ReadFile("../../docs/webhooks.md")
-	for _, name := range sent {
-		if !strings.Contains(string(guide), "`"+name+"`") {
-			t.Errorf("the guide does not have %s (%v)", name, err)
-		}
+		t.Errorf("webhooks send %q, and the guide says %q", sent, listed)
 	}
 }
 

@@ -43,7 +43,7 @@ func (c Config) requireNoStrayObjects() error {
 	used := filepath.Join(c.filesDir(), objectsFolder)
 	for _, dir := range []string{used, filepath.Join(c.DataDir, filesFolder, objectsFolder)} {
 		if stray := c.Files.S3.Set() || !sameFolder(dir, used); stray && hasAnyFile(dir) {
-			return fmt.Errorf("%s has files of people, but files.dir or files.s3 names another place; move them there, as the README says under Files", dir)
+			return fmt.Errorf("%s has files of people, but files.dir or files.s3 names another place; move them there, as docs/operating.md says", dir)
 		}
 	}
 	return nil

@@ -126,7 +126,7 @@ func (g *game) checkOwner(ann *app) {
 	}
 }
 
-// recover is what README tells people. The thief moves for as long as it waits.
+// recover is what docs/accounts.md tells people. The thief moves for as long as it waits.
 func (g *game) recover() *app {
 	ann := g.app()
 	g.pass(10 * time.Minute) // One of the thief may just have ended.

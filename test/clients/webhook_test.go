@@ -19,7 +19,7 @@ const (
 	newSecret = "whsec_bmV3IG5ldyBuZXcgbmV3IG5ldyBuZXcgbmV3IQ=="
 )
 
-// A receiver is the tenant's server: the program from the README, which verifies events
+// A receiver is the tenant's server: the program from the guide, which verifies events
 // with the npm package standardwebhooks. It does not run until it is started.
 type receiver struct {
 	address string
@@ -227,15 +227,15 @@ func TestAWebhookHearsEverythingInOrderOnceItIsThere(t *testing.T) {
 	}
 }
 
-func TestTheReceiverOfTheReadmeRefusesForgeries(t *testing.T) {
+func TestTheReceiverOfTheGuideRefusesForgeries(t *testing.T) {
 	t.Parallel()
 	requireNode(t)
 	program, err := os.ReadFile("npm/receiver.mjs")
 	must(t, err)
-	readme, err := os.ReadFile(repository + "/README.md")
+	guide, err := os.ReadFile(repository + "/docs/webhooks.md")
 	must(t, err)
-	if !strings.Contains(string(readme), string(program)) {
-		t.Error("npm/receiver.mjs is not in the README as it stands")
+	if !strings.Contains(string(guide), string(program)) {
+		t.Error("npm/receiver.mjs is not in the guide to webhooks as it stands")
 	}
 	r := newReceiver(t)
 	s := startWith(t, r.hooked())

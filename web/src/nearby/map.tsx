@@ -1,5 +1,5 @@
 // The person's own area, in its true shape and size, among the cells around it, and public places. People are never drawn.
-// There is no coast: that of Natural Earth is off by more than an area is wide (see ARCHITECTURE.md).
+// There is no coast: that of Natural Earth is off by more than an area is wide (see web/README.md).
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';

@@ -1,0 +1,88 @@
+package docs
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var repository = os.DirFS("..")
+
+// written returns the files of the repository that have an extension.
+func written(extension string) (names []string) {
+	check(fs.WalkDir(repository, ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && slices.Contains([]string{".git", "node_modules", "testdata", "data", "bin"}, d.Name()) && d.IsDir() {
+			return fs.SkipDir
+		}
+		if path.Ext(name) == extension {
+			names = append(names, name)
+		}
+		return err
+	}))
+	return names
+}
+
+var (
+	markdownLink = regexp.MustCompile(`\]\(([^):/][^):]*)\)`)
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)`)
+	punctuation  = regexp.MustCompile(`[^a-z0-9 -]`)
+)
+
+func TestEveryLinkInTheRepositoryLeadsSomewhere(t *testing.T) {
+	made := []string{"docs/events.md", "docs/types.md", "docs/limits.md", "docs/index.md"} // by a server
+	for _, from := range written(".md") {
+		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
+			to, place, _ := strings.Cut(link[1], "#")
+			if to = path.Join(path.Dir(from), to); link[1][0] == '#' {
+				to = from
+			}
+			if slices.Contains(made, to) {
+				continue
+			}
+			if _, err := fs.Stat(repository, to); err != nil {
+				t.Errorf("%s links to %s, which does not exist", from, to)
+			} else if place != "" && !slices.Contains(placesIn(to), place) {
+				t.Errorf("%s links to #%s, but %s has no such heading", from, place, to)
+			}
+		}
+	}
+}
+
+func placesIn(file string) (places []string) {
+	for _, h := range heading.FindAllStringSubmatch(string(must(fs.ReadFile(repository, file))), -1) {
+		places = append(places, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	return places
+}
+
+func TestEveryGuideIsShown(t *testing.T) {
+	files := Files(example("dev"))
+	for _, name := range must(fs.Glob(embedded, "*.md")) {
+		if _, body := files(home + "/" + name); body == nil {
+			t.Errorf("%s is in no chapter", name)
+		}
+	}
+}
+
+// Deeper folders are explained by the package above them.
+func TestTheMapHasEveryPackageAndNothingElse(t *testing.T) {
+	_, text, _ := strings.Cut(string(must(fs.ReadFile(repository, "ARCHITECTURE.md"))), "\n## Map\n")
+	var mapped []string
+	for _, line := range regexp.MustCompile(`(?m)^    (\S+)`).FindAllStringSubmatch(text, -1) {
+		if _, err := fs.Stat(repository, line[1]); err != nil {
+			t.Errorf("the map has %s, which does not exist", line[1])
+		}
+		mapped = append(mapped, line[1])
+	}
+	for _, file := range written(".go") {
+		dir := path.Dir(file)
+		if strings.Count(dir, "/") == 1 && !slices.Contains(mapped, dir) && !slices.Contains(mapped, path.Dir(dir)) {
+			t.Errorf("the map in ARCHITECTURE.md lacks %s", dir)
+			mapped = append(mapped, dir)
+		}
+	}
+}
