@@ -85,7 +85,7 @@
 //	}
 //
 // Create a limit that tenants may change with entity.NewCount, NewSpan or NewSwitch (see
-// pins.go). This adds it to the configuration; `go test ./cmd/cli -run TestTheTable -rewrite`
+// pins.go). This adds it to the configuration; `go test ./cmd/settings -run TestTheTable -rewrite`
 // adds it to POLICY.md. Every other limit is a constant with a unit and a reason.
 //
 // Whatever leaves the server, or needs more than the rows of one entity, is done by a follower: it

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith/cmd/settings"
 	"kith/gateway/signin"
 )
 
@@ -23,7 +24,7 @@ func TestTheCookieIsHiddenAndUselessAlone(t *testing.T) {
 	refresh := `{` + installation + `,"request_id":"2","user_id":"` + in.field("user_id") + `"}`
 	s.request(t, "SignIn.Refresh", strings.Replace(refresh, "twenty", "thirty", 1), "Cookie", c.Name+"="+c.Value).want(t, 401, "")
 	token := s.request(t, "SignIn.Refresh", refresh, "Cookie", c.Name+"="+c.Value).want(t, 200, "").field("access_token")
-	who, _, refused := s.keys.Verify(token)
+	who, _, refused := s.Verifier.Verify(token)
 	if refused != nil {
 		t.Fatal(refused)
 	}
@@ -38,14 +39,14 @@ func TestTheCookieIsHiddenAndUselessAlone(t *testing.T) {
 func TestOnlyAPrivateDevelopmentServerShowsCodes(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.request(t, "SignIn.SendCode", `{`+installation+`,"to":"ann@example.org"}`).want(t, 404, "no codes by mail")
-	resp, err := http.Get(s.httpURL() + signin.MailboxPath)
+	resp, err := http.Get(s.HTTPURL() + signin.MailboxPath)
 	must(t, err)
 	if must(t, resp.Body.Close()); resp.StatusCode != http.StatusNotFound {
 		t.Errorf("kith serve answers %d at the page of codes", resp.StatusCode)
 	}
-	public, proxied := Default(), Default()
+	public, proxied := settings.Default(), settings.Default()
 	public.Listen.WS, proxied.TrustedProxies = ":443", []string{"127.0.0.1"}
-	if public.mailbox(os.Stdout) != nil || proxied.mailbox(os.Stdout) != nil || Default().mailbox(&bytes.Buffer{}).Terminal != nil {
+	if mailbox(public, os.Stdout) != nil || mailbox(proxied, os.Stdout) != nil || mailbox(settings.Default(), &bytes.Buffer{}).Terminal != nil {
 		t.Error("codes are shown to others, or written to a log")
 	}
 }
@@ -54,18 +55,6 @@ func TestNobodySignsInToATenantWithItsOwnAccounts(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.request(t, "SignIn.Ways", `{}`).want(t, 200, "{}")
 	s.request(t, "SignIn.UseLink", `{`+installation+`}`).want(t, 404, "accounts")
-}
-
-func TestMistakesInTheSettingsOfSignInAreNamed(t *testing.T) {
-	for _, setting := range []string{
-		"accounts=mine", "sign_in.url=chat.example/x", "sign_in.mail.server=smtp.example", "sign_in.phone.url=http://sms.example",
-		"sign_in.phone.countries=44", "sign_in.providers.corp.issuer=http://id.example", "sign_in.providers.corp.isuer=x",
-	} {
-		key, _, _ := strings.Cut("tenants.demo."+setting, "=")
-		if _, err := Load(ConfigFlags{Set: []string{"tenants.demo." + setting}}, nil); err == nil || !strings.Contains(err.Error(), key) {
-			t.Errorf("%s: %v", setting, err)
-		}
-	}
 }
 
 func TestPeopleDefendThemselvesOnAFullDisk(t *testing.T) {
@@ -83,7 +72,7 @@ func TestTheOperatorLearnsThatCodesCannotBeSent(t *testing.T) {
 	for _, to := range []string{"ann", "bob", "cat"} {
 		s.request(t, "SignIn.SendCode", `{`+installation+`,"to":"`+to+`@example.org"}`).want(t, 503, "")
 	}
-	if all := s.notices(); len(all) != 1 || !strings.Contains(all[0].Why, "the mail server") {
+	if all := s.Notices(); len(all) != 1 || !strings.Contains(all[0].Why, "the mail server") {
 		t.Errorf("the notices are %v, want one about the mail server", all)
 	}
 }

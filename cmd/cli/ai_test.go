@@ -61,7 +61,7 @@ func (w *aiWorld) asks(question string, more ...string) answer {
 
 // opens sends a request on a connection of its own, which the test can close or leave unread.
 func (w *aiWorld) opens(body string, who []string) net.Conn {
-	c, err := net.Dial("tcp", strings.TrimPrefix(w.httpURL(), "http://"))
+	c, err := net.Dial("tcp", strings.TrimPrefix(w.HTTPURL(), "http://"))
 	must(w.t, err)
 	w.t.Cleanup(func() { _ = c.Close() })
 	must(w.t, c.SetDeadline(time.Now().Add(patience)))
@@ -93,7 +93,7 @@ func (w *aiWorld) rest(resp *http.Response) string {
 
 func (w *aiWorld) awaits(what string, is func() bool) {
 	w.t.Helper()
-	for began := time.Now(); !is(); time.Sleep(settleEvery) {
+	for began := time.Now(); !is(); time.Sleep(lookEvery) {
 		if time.Since(began) > patience {
 			w.t.Fatalf("waited in vain for %s", what)
 		}

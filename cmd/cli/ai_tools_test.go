@@ -106,8 +106,8 @@ func TestKithsToolsKeepToTheRangeOrTheMessagesOfAGrant(t *testing.T) {
 	w := newAIWorld(t, standin.New())
 	tribe := w.harbour()
 	next := func() int64 { // Returns a time after all messages so far, and not after the next one.
-		after := w.host.Now().UnixMilli() + 1
-		w.awaits("the next millisecond", func() bool { return w.host.Now().UnixMilli() > after })
+		after := w.Host.Now().UnixMilli() + 1
+		w.awaits("the next millisecond", func() bool { return w.Host.Now().UnixMilli() > after })
 		return after
 	}
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)

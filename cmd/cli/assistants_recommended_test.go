@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith/cmd/settings"
 	"kith/gateway/assist"
 	"kith/gateway/models/standin"
 )
@@ -41,7 +42,7 @@ func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 	model, err := startStandIn()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
-	none, own := Config{}, Config{Assistants: map[string]assist.Config{"ask": {}}}
+	none, own := settings.Config{}, settings.Config{Assistants: map[string]assist.Config{"ask": {}}}
 	if model.fill(&own); len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
 		t.Errorf("the assistants are %v, want only the configured one", own.Assistants)
 	}

@@ -2,19 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"os"
-	"path/filepath"
-	"strings"
 
-	"kith/actors/entity"
-	"kith/gateway/auth"
 	"kith/gateway/httpapi"
-	"kith/storage"
 )
 
 // BackupCmd makes a running server copy its store.
@@ -53,247 +46,14 @@ func (c *BackupCmd) run(out io.Writer) error {
 	return err
 }
 
-// RestoreCmd creates a data folder from a backup.
-type RestoreCmd struct {
-	Src  string `arg:"" help:"Backup that kith backup made, or the data folder or store of a stopped server."`
-	Dest string `arg:"" help:"Data folder to create, or one without a store."`
-
-	FilesDir  string `placeholder:"DIR" help:"Where the new server has its files (files.dir). Default: files in DEST."`
-	FilesFrom string `placeholder:"DIR" help:"Where the stopped server has its files (files.dir). Default: files in SRC."`
-
-	NoVerify bool `help:"Do not check for damage and lost files first."`
-	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
-	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
-	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
-}
-
-// Help is what `kith restore --help` says below its first line.
-func (RestoreCmd) Help() string {
-	return `Examples:
-
-  kith restore /backups/2026-03-01 /var/lib/kith
-  kith serve --data-dir /var/lib/kith
-  kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
-  kith restore --salvage ./data ./saved
-
-Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
-after the backup are erased again when the server starts: erased.txt beside the backup lists them. --salvage copies what
-is readable of a damaged store. It leaves out all rows that a damaged block may have changed or deleted, which can
-be most of the store if the block is new. --older then takes these rows as the other files have them. What only the
-damaged file said is undone: revoked messages can come back, also those of somebody who was erased after the last
-purge, and rows can contradict each other. A backup is better, if you have one.
-
-A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
-and restore there, or copy them to DEST/keys. The server does not start without them. If they are lost, delete
-DEST/fingerprints: it then creates new keys, which signs everybody out.
-
-` + undone
-}
-
-// Run restores.
-func (c *RestoreCmd) Run() error { return c.run(os.Stdout, os.Stderr) }
-
-// A restored is what --json prints.
-type restored struct {
-	From     string `json:"from"`
-	DataDir  string `json:"data_dir"`
-	Verified bool   `json:"verified"`
-	storage.Copied
-	Objects httpapi.BackupFiles `json:"objects"`
-}
-
-func (c *RestoreCmd) run(out, terminal io.Writer) error {
-	if c.Older && !c.Salvage {
-		return usage("--older needs --salvage")
+// backupFilesText says what a backup has of the files.
+func backupFilesText(f httpapi.BackupFiles) string {
+	if f.InS3 {
+		return "It has no files, because they are in S3: back up the bucket, too. A file that is deleted there is missing after a restore.\n"
 	}
-	from, err := storeDir(c.Src)
-	if err != nil {
-		return err
-	}
-	if err := mayRestore(c.Dest); err != nil {
-		return err
-	}
-	if !c.NoVerify && !c.Salvage {
-		if err := c.verify(from, terminal); err != nil {
-			return err
-		}
-	}
-	// The list comes first: a store without it would serve erased people.
-	if err := c.restoreErased(terminal); err != nil {
-		return err
-	}
-	// It has the words of the last store, and the server would only notice that at its start.
-	if err := os.RemoveAll(filepath.Join(c.Dest, indexFolder)); err != nil {
-		return fmt.Errorf("delete the old search index: %w", err)
-	}
-	if err := c.restoreFingerprints(from, terminal); err != nil {
-		return fmt.Errorf("restore the fingerprints of the keys: %w", err)
-	}
-	// The store comes last, because it says that the restore is complete.
-	objects, err := c.restoreFiles(from, terminal)
-	if err != nil {
-		return fmt.Errorf("restore the files: %w", err)
-	}
-	if c.Salvage {
-		return c.salvage(from, objects, out, terminal)
-	}
-	to := filepath.Join(c.Dest, storeFolder)
-	far := &progress{out: terminal}
-	done, err := storage.Copy(from, to, func(so storage.Copied) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
-	far.clear()
-	if err != nil {
-		return err
-	}
-	if c.JSON {
-		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done, Objects: objects})
-	}
-	_, err = fmt.Fprintf(out, "restored %d files, %d bytes%s\n\n%s\n", done.Files, done.Bytes, c.howToStart(objects), undone)
-	return err
-}
-
-// howToStart ends the line that says what was restored.
-func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
-	if objects.Objects > 0 {
-		text = fmt.Sprintf(", and %d objects of people's files, %d bytes", objects.Objects, objects.Bytes)
-	}
-	text += "; start the server with: kith serve --data-dir " + c.Dest
-	if c.FilesDir != "" {
-		text += " --set files.dir=" + c.FilesDir
+	text := fmt.Sprintf("It has %d objects of files, %d bytes.\n", f.Objects, f.Bytes)
+	if f.Lost > 0 {
+		text += fmt.Sprintf("The server has lost %d more: keep your older backups, and run kith files check.\n", f.Lost)
 	}
 	return text
-}
-
-// undone says what a restore takes back that people rely on.
-const undone = `Except for erasures, everything is as it was at the time of the backup. Devices that were signed out since are
-signed in again, old passwords and revoked server keys work, and requests to delete an account later are forgotten.
-Tell your users, and look at kith key list.`
-
-func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
-	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
-	if err != nil || report.OK {
-		return err
-	}
-	anyway := "--no-verify restores it anyway"
-	if report.Damaged {
-		anyway = "--salvage restores what is readable"
-	}
-	return fmt.Errorf("the backup has %d problems, the first one is: %s %s; `kith verify %s` shows all, %s",
-		report.Counts.Problems, report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
-}
-
-// restoreErased brings the list of people who were erased since the backup.
-func (c *RestoreCmd) restoreErased(terminal io.Writer) error {
-	found, err := restoreErased(c.Src, c.Dest)
-	if err != nil {
-		return fmt.Errorf("restore the list of erased people: %w", err)
-	}
-	if !found {
-		fmt.Fprintf(terminal, "There is no list of erased people beside the backup. If somebody was erased since, copy %s from the old "+
-			"server's data folder or folder for backups to %s before you start the server.\n", erasedFile, c.Dest)
-	}
-	return nil
-}
-
-// restoreFingerprints makes the new server insist on the keys of the old one, and names those that it lacks.
-func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error {
-	if _, err := os.Stat(filepath.Join(from, fingerprintsFolder)); err != nil && filepath.Base(from) == storeFolder {
-		from = filepath.Dir(filepath.Clean(from))
-	}
-	tenants, err := copyFingerprints(from, c.Dest)
-	for _, tenant := range tenants {
-		key := auth.OwnKeyPath(c.Dest, tenant)
-		if _, err := os.Stat(key); err != nil {
-			fmt.Fprintf(terminal, "Keys are not restored. Before you start the server, copy the old server's key to %s, or delete %s "+
-				"to go on with a new key, which signs everybody out.\n", key, filepath.Join(c.Dest, fingerprintsFolder, tenant))
-		}
-	}
-	return err
-}
-
-// A saved is what --json prints after --salvage.
-type saved struct {
-	From    string   `json:"from"`
-	DataDir string   `json:"data_dir"`
-	Lost    []string `json:"lost"` // descriptions of what could not be read
-	storage.Salvaged
-	Objects httpapi.BackupFiles `json:"objects"`
-}
-
-// salvage restores what is readable.
-func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, terminal io.Writer) error {
-	far := &progress{out: terminal}
-	result := saved{From: from, DataDir: c.Dest, Lost: []string{}, Objects: objects}
-	lost := func(text string) { result.Lost = append(result.Lost, text) }
-	var err error
-	result.Salvaged, err = storage.Salvage(from, filepath.Join(c.Dest, storeFolder), c.Older,
-		func(l storage.Lost) { lost(lostText(l)) },
-		func(_ string, err error) { lost(err.Error()) },
-		func(so storage.Salvaged) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
-	far.clear()
-	if err == nil {
-		err = checkSalvaged(filepath.Join(c.Dest, storeFolder), result.Lost)
-	}
-	switch {
-	case errors.Is(err, entity.ErrNodeLost) && !c.Older:
-		err = fmt.Errorf("%w, or salvage into another folder with --older", err)
-	case err == nil && c.Older:
-		err = skipCommits(filepath.Join(c.Dest, storeFolder))
-	}
-	if err != nil {
-		return err
-	}
-	if objects.Lost > 0 {
-		lost(fmt.Sprintf("%d objects of people's files cannot be read", objects.Lost))
-	}
-	if c.JSON {
-		return printJSON(out, result)
-	}
-	for _, text := range result.Lost {
-		if _, err := fmt.Fprintln(out, text); err != nil {
-			return err
-		}
-	}
-	if len(result.Lost) > 0 {
-		fmt.Fprintln(terminal, afterSalvage)
-	}
-	_, err = fmt.Fprintf(out, "saved %d rows, %d bytes%s\n", result.Rows, result.Bytes, c.howToStart(objects))
-	return err
-}
-
-const afterSalvage = `After the first start, run kith deadletters replay: work that failed at the damage, such as deleting expired
-messages, waits there. Run kith files check, then stop the server and run kith verify. An erasure misses messages
-to which only lost rows led, and it names them.`
-
-// checkSalvaged returns an error if no server can use what was saved.
-func checkSalvaged(dir string, lost []string) error {
-	db, err := storage.Open(storage.Config{Dir: dir, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		return err
-	}
-	view := db.View()
-	stamp, _, err := entity.ReadStamp(view)
-	switch {
-	case err != nil:
-	case stamp == 0 && len(lost) > 0:
-		err = fmt.Errorf("%s; %w", strings.Join(lost, "; "), entity.ErrNodeLost)
-	default:
-		err = entity.CheckNode(view)
-	}
-	return errors.Join(err, view.Close(), db.Close())
-}
-
-// skippedCommits is more than a damaged file can have: a hundred a second for a year.
-const skippedCommits = 1 << 32
-
-// skipCommits raises the number of the last commit. It may be an older one, and other rows have later ones.
-func skipCommits(dir string) error {
-	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		return err
-	}
-	stamp, last, err := entity.ReadStamp(db)
-	if err == nil {
-		err = db.Commit([]entity.Write{entity.StampRow(stamp+skippedCommits, last)})
-	}
-	return errors.Join(err, db.Close())
 }

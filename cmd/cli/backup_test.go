@@ -20,6 +20,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
 	"kith/gateway/auth"
 	"kith/storage"
 )
@@ -50,12 +51,12 @@ func (s *served) history(t *testing.T, conversation json.Number) map[uint64]stri
 // epoch is what the server says of a conversation's log.
 func (s *served) epoch(t *testing.T, conversation json.Number) string {
 	t.Helper()
-	number, _ := s.host.Tenant("demo")
+	number, _ := s.Host.Tenant("demo")
 	id, err := conversation.Int64()
 	must(t, err)
 	bob := entity.Caller{Tenant: number, User: "bob", Number: entity.UserNumber(number, "bob"), Device: "cli"}
 	at := make(chan entity.Position, 1)
-	s.host.Positions(bob, nil, []entity.Ref{entity.Conversation(number, uint64(id))}, func(p []entity.Position) { at <- p[0] })
+	s.Host.Positions(bob, nil, []entity.Ref{entity.Conversation(number, uint64(id))}, func(p []entity.Position) { at <- p[0] })
 	p := <-at
 	if p.Err != nil {
 		t.Fatal(p.Err)
@@ -227,7 +228,7 @@ func damaged(t *testing.T) string {
 	key = entity.Key(key).U32(1)
 	key = entity.Key(append(key, byte(pb.Kind_CONVERSATION))).U64(ref.ID)
 	log, strange := slices.Concat(key, entity.Key{1}.U64(1)), slices.Concat(key, []byte{0xEF, 0xFF})
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, storeFolder), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, db.Commit([]entity.Write{{Key: log}, {Key: strange, Val: []byte{}}}))
 	must(t, db.Close())
@@ -281,7 +282,7 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 	}
 	val, err := row.MarshalVT()
 	must(t, err)
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, storeFolder), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, db.Commit([]entity.Write{{Key: key.U64(1), Val: val}}))
 	must(t, db.Close())
@@ -327,15 +328,15 @@ func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
 	backups, mount := unmounted(t)
 	s := serve(t, t.TempDir(), "operator.backup_dir="+backups)
 	backup := &BackupCmd{AdminFlags: s.admin(), Name: "now"}
-	if err := backup.run(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.notices()), "backup has failed") {
-		t.Errorf("the error is %v and the notices are %v, want both", err, s.notices())
+	if err := backup.run(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.Notices()), "backup has failed") {
+		t.Errorf("the error is %v and the notices are %v, want both", err, s.Notices())
 	}
 	mount()
 	cut := filepath.Join(backups, "yesterday.unfinished")
 	must(t, os.Mkdir(cut, 0o700))
 	must(t, backup.run(io.Discard))
-	if _, err := os.Stat(cut); err == nil || len(s.notices()) > 0 {
-		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.notices())
+	if _, err := os.Stat(cut); err == nil || len(s.Notices()) > 0 {
+		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.Notices())
 	}
 }
 
@@ -345,6 +346,6 @@ func TestWhoSignedUpAfterTheBackupGetsNoAccountWithoutCredentials(t *testing.T) 
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`
 	token := s.request(t, "SignIn.Finish", signUp).want(t, 200, "created").field("access_token")
 	data := s.withKeys(t)
-	must(t, restore(filepath.Join(s.backups, "before"), data))
+	must(t, restore(filepath.Join(s.BackupDir, "before"), data))
 	serve(t, data, "tenants.demo.accounts=kith").request(t, "Devices.List", `{}`, bearer(token)...).want(t, 401, "")
 }

@@ -18,13 +18,14 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"kith/cmd/node"
 	"kith/gateway/signin"
 )
 
 func newBenchServer(b *testing.B) *served {
-	tuneMemory(os.Getenv, os.DirFS("/"))
+	node.TuneMemory(os.Getenv, os.DirFS("/"))
 	s := serve(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
-	s.desk.Mailbox = &signin.Mailbox{}
+	s.Desk.Mailbox = &signin.Mailbox{}
 	return s
 }
 
@@ -37,7 +38,7 @@ type benchConn struct {
 }
 
 func (s *served) benchConn(b *testing.B) *benchConn {
-	conn, err := net.Dial("tcp", strings.TrimPrefix(s.httpURL(), "http://"))
+	conn, err := net.Dial("tcp", strings.TrimPrefix(s.HTTPURL(), "http://"))
 	must(b, err)
 	b.Cleanup(func() { must(b, conn.Close()) })
 	return &benchConn{b: b, conn: conn, in: bufio.NewReader(conn)}
@@ -77,7 +78,7 @@ func BenchmarkRefresh(b *testing.B) {
 	}
 	for i := range tokens {
 		challenge := conns[i%atOnce].send("", "SignIn.SendCode", fmt.Sprintf(`{%s,"to":"p%d@example.org"}`, installation, i)).read("challenge")
-		code := regexp.MustCompile(`\d{6}`).FindString(s.desk.Mailbox.Text())
+		code := regexp.MustCompile(`\d{6}`).FindString(s.Desk.Mailbox.Text())
 		tokens[i] = conns[i%atOnce].send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code)).read("refresh_token")
 	}
 	runtime.LockOSThread()

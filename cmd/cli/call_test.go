@@ -12,16 +12,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alecthomas/kong"
+
+	"kith/cmd/settings"
 	"kith/gateway/socket"
 	"kith/gateway/wire"
-
-	"github.com/alecthomas/kong"
 )
 
 func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 	s := serve(t, t.TempDir())
 	conversation := s.direct(t)
-	for _, address := range []string{s.httpURL(), s.socket.Addr(socket.HTTP).String(), "ws://" + s.webSocket(), "ws://" + s.webSocket() + wire.SocketPath} {
+	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.webSocket(), "ws://" + s.webSocket() + wire.SocketPath} {
 		var out bytes.Buffer
 		c := CallCmd{DoorFlags: s.as("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: patience}
 		must(t, c.run(strings.NewReader(`{"user_id":"bob"}`), &out))
@@ -34,7 +35,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 func TestAReplyIsPrintedForPeople(t *testing.T) {
 	s := serve(t, t.TempDir())
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.as("ann", s.httpURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: patience}
+	c := CallCmd{DoorFlags: s.as("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: patience}
 	must(t, c.run(nil, &out))
 	if !strings.HasPrefix(out.String(), "{\n  \"conversation_id\": ") || strings.Contains(out.String(), "\x1b") {
 		t.Errorf("printed %q", out.String())
@@ -50,14 +51,14 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 		code                  int
 		want                  string
 	}{
-		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.as("ann", s.httpURL()), exitRefused,
+		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.as("ann", s.HTTPURL()), exitRefused,
 			"not_found: there is no such conversation"},
 		{"and by the other door", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.as("ann", "ws://"+s.webSocket()), exitRefused,
 			"not_found: there is no such conversation"},
-		{"a token that is none", "Dialogs.List", ``, DoorFlags{Addr: s.httpURL(), Token: "hello"}, exitRefused, "unauthorized: "},
+		{"a token that is none", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
-		{"no server of ours", "Dialogs.List", ``, s.as("ann", "http://"+s.ops.Addr().String()), exitRefused, "unsupported: there is no such page"},
-		{"nobody calls", "Dialogs.List", ``, DoorFlags{Addr: s.httpURL()}, exitUsage, "specify a user: with --as USER"},
+		{"no server of ours", "Dialogs.List", ``, s.as("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: there is no such page"},
+		{"nobody calls", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: with --as USER"},
 		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "there is no method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
 		{"no service", "Send", ``, stopped, exitUsage, "did you mean Messages.Send"},
@@ -122,11 +123,11 @@ func TestMethodsAreListed(t *testing.T) {
 
 func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	s := serve(t, t.TempDir())
-	ann := s.as("ann", s.httpURL())
+	ann := s.as("ann", s.HTTPURL())
 	token, err := ann.token()
 	must(t, err)
-	t.Setenv(envToken, token)
-	c := CallCmd{DoorFlags: DoorFlags{Addr: s.httpURL()}, Method: "Devices.List", JSON: true, Timeout: patience}
+	t.Setenv(settings.EnvToken, token)
+	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: patience}
 	var out bytes.Buffer
 	must(t, c.run(nil, &out))
 	if !strings.Contains(out.String(), `"device_id":"cli"`) {
@@ -222,7 +223,7 @@ func TestJSONIsColouredAndStaysTheSame(t *testing.T) {
 
 func TestACallThatTakesTooLongSaysSo(t *testing.T) {
 	s := serve(t, t.TempDir())
-	c := CallCmd{DoorFlags: s.as("ann", s.httpURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
+	c := CallCmd{DoorFlags: s.as("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
 	if err := c.run(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {
 		t.Errorf("after a nanosecond: %v", err)
 	}

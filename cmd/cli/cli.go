@@ -1,4 +1,4 @@
-// Package cli is the program: the server and its tools. Each subcommand has a file.
+// Package cli is the command line of the program. Each subcommand has a file. Its tests are those that need a whole server.
 package cli
 
 import (
@@ -10,22 +10,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/cmd/node"
 )
-
-// version is set by the linker in releases.
-var version = "dev"
-
-// features are the features of the server. Main adds to them before anything reads them.
-var features = feature.All
-
-// newRegistry returns the registry of all features.
-func newRegistry() (*entity.Registry, error) {
-	registry, err := entity.New(features...)
-	if err != nil {
-		return nil, fmt.Errorf("the features contradict each other: %w", err)
-	}
-	return registry, nil
-}
 
 // commandLine has the subcommands of the program.
 type commandLine struct {
@@ -72,14 +58,14 @@ const (
 
 // Main runs the program with additional features. It exits if that fails.
 func Main(more ...entity.Feature) {
-	features = slices.Concat(feature.All, more)
+	node.Features = slices.Concat(feature.All, more)
 	var c commandLine
 	parser := kong.Must(&c,
 		kong.Name("kith"),
 		kong.Description("A self-hosted server for social messengers."),
 		kong.UsageOnError(),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
-		kong.Vars{"version": version},
+		kong.Vars{"version": node.Version},
 	)
 	ctx, err := parser.Parse(os.Args[1:])
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/cmd/datadir"
 	"kith/gateway/httpapi"
 	"kith/storage"
 )
@@ -19,7 +20,7 @@ import (
 func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
 	dir := t.TempDir()
 	serve(t, dir).end(t)
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, storeFolder), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	view := db.Snapshot()
 	stamp, last, err := entity.ReadStamp(view)

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"kith/cmd/node"
 )
 
 // CompletionCmd prints a script that completes commands in a shell.
@@ -76,7 +78,7 @@ func (c *CompleteCmd) Run(ctx *kong.Context) error {
 	if len(words) == 0 {
 		words = []string{""}
 	}
-	registry, err := newRegistry()
+	registry, err := node.NewRegistry()
 	if err != nil {
 		return err
 	}

@@ -4,477 +4,123 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"log/slog"
 	"os"
-	"slices"
-	"strings"
-	"time"
 
-	"github.com/knadh/koanf/parsers/toml/v2"
-	"github.com/knadh/koanf/v2"
-	gotoml "github.com/pelletier/go-toml/v2"
-
-	"kith/actors/entity"
-	"kith/gateway/assist"
-	"kith/gateway/certs"
-	"kith/gateway/files"
-	"kith/gateway/httpapi"
-	"kith/gateway/outbound"
-	"kith/gateway/processors"
-	"kith/gateway/push"
-	"kith/gateway/review"
-	"kith/gateway/signin"
-	"kith/gateway/translate"
+	"kith/cmd/settings"
 )
 
-const (
-	// envPrefix begins the names of environment variables. Two underscores stand for a dot:
-	// KITH_LISTEN__WS is listen.ws.
-	envPrefix = "KITH_"
-	// envFile has the name of the configuration file, if there is no --config.
-	envFile = envPrefix + "CONFIG"
-	// demoTenant is the tenant of a server without a configured one.
-	demoTenant = "demo"
-	// demoProfile is its profile, and publicProfile if other machines can reach the server,
-	// because "dev" has no rate limits.
-	demoProfile, publicProfile = "dev", "kaliu"
-	// maxFileBytes bounds the configuration file. 1 MiB: a thousand tenants with all keys of
-	// their policies take 0.9 MB.
-	maxFileBytes = 1 << 20
-)
-
-// Config has the settings of a server. The koanf tags are the keys in the TOML file. The
-// environment overrides the file, and flags override the environment. Every setting has a
-// default: see Default.
-type Config struct {
-	// DataDir is the folder of the store and of the keys that the server creates. Default
-	// "data", in the working directory.
-	DataDir string `koanf:"data_dir"`
-	// Listen has the addresses on which the server listens.
-	Listen Listen `koanf:"listen"`
-	// TLS configures certificates.
-	TLS certs.Config `koanf:"tls"`
-	// Operator has settings for those who run the server.
-	Operator Operator `koanf:"operator"`
-	// Storage has the sizes of the store.
-	Storage Storage `koanf:"storage"`
-	// Files says where pictures, voice, films and documents are stored.
-	Files files.Config `koanf:"files"`
-	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
-	// It does not exist if the file has other tenants.
-	Tenants map[string]Tenant `koanf:"tenants"`
-	// Assistants are users for whom a model answers, by name. Default: none.
-	Assistants map[string]assist.Config `koanf:"assistants"`
-	// Origins are the web pages that may connect, for example "https://app.example.org" or
-	// "http://localhost:3000", or "*" for all. Only browsers send an origin, so this does not
-	// apply to other clients. Default: only pages from the server's own host and port.
-	Origins []string `koanf:"origins"`
-	// Web turns on the web client, at the address for HTTP. Default true.
-	Web bool `koanf:"web"`
-	// Docs turns on the API reference and the guides: /docs, /openapi.json and /llms.txt. Default true.
-	Docs bool `koanf:"docs"`
-	// Search turns on the index of messages, in the folder "index" of data_dir. Without it, a search
-	// only finds the latest messages of each conversation. Default true.
-	Search bool `koanf:"search"`
-	// MaxConnections bounds open WebSockets and raw TCP connections together. Default 10,000,
-	// or one for each 64 KiB of memory if that is less. The limit of open files
-	// (RLIMIT_NOFILE) must be large enough for these, for http.max_conns, for the store and
-	// for the internal listener; otherwise the server does not start.
-	MaxConnections int `koanf:"max_connections"`
-	// MaxConnectionsPerAddress bounds those of one IPv4 address or one IPv6 network of 64
-	// bits. Default 200: an office behind one address. It does not apply to loopback. All
-	// connections through a proxy have its address, unless it is in trusted_proxies.
-	MaxConnectionsPerAddress int `koanf:"max_connections_per_address"`
-	// TrustedProxies are the addresses and networks of proxies in front of this server, for
-	// example "10.0.0.7" or "10.0.0.0/8". The server uses the client addresses that they send,
-	// with the PROXY protocol (version 2) or in X-Forwarded-For, for limits by address. It
-	// refuses the PROXY protocol from others, and ignores their X-Forwarded-For. Default: none.
-	TrustedProxies []string `koanf:"trusted_proxies"`
-	// MaxUnauthenticated bounds connections that have not sent a valid token yet. Default
-	// 3,000. They are closed after the longest tenants.*.policy.auth_timeout. If there are too
-	// many, each new one replaces the oldest one of the network that has the most.
-	MaxUnauthenticated int `koanf:"max_unauthenticated"`
-	// HTTP has limits for HTTP.
-	HTTP httpapi.Config `koanf:"http"`
-	// Log configures the log, which goes to standard error.
-	Log Log `koanf:"log"`
-	// ShutdownTimeout is how long a stopping server waits for clients to disconnect. Default
-	// 10 s: orchestrators kill after 30. Nothing that was acknowledged is lost if it is short.
-	ShutdownTimeout time.Duration `koanf:"shutdown_timeout"`
-
-	// Mailbox and ClockSpeed are set by kith dev alone.
-	Mailbox    *signin.Mailbox `koanf:"-"`
-	ClockSpeed uint16          `koanf:"-"`
+// ConfigCmd creates, checks and shows configurations.
+type ConfigCmd struct {
+	Init  ConfigInitCmd  `cmd:"" help:"Print a configuration file with every setting, its default and an explanation."`
+	Check ConfigCheckCmd `cmd:"" help:"Report all errors in a configuration. The exit code is 1 if there are any."`
+	Show  ConfigShowCmd  `cmd:"" help:"Print the settings that a server would use, from the file, the environment and flags."`
 }
 
-// Listen has addresses in the form "host:port". An empty host means all addresses of the
-// machine; port 0 means any free port. By default the server only listens on loopback.
-type Listen struct {
-	// WS is for WebSockets, at /connection/websocket. Default "127.0.0.1:8000".
-	WS string `koanf:"ws"`
-	// TCP is for Kith's own clients, which use the same protocol over raw TCP. Default: none.
-	// The documentation uses "127.0.0.1:8003".
-	TCP string `koanf:"tcp"`
-	// HTTP is for the web client and for methods over HTTP. It also accepts WebSockets.
-	// Default: the same address as ws.
-	HTTP string `koanf:"http"`
-	// Internal is for load balancers (/healthz, /readyz and /version need no token), for
-	// Prometheus (/metrics needs one), and for the operator's commands, which ask there for
-	// the path of operator.socket. Default "127.0.0.1:8002".
-	Internal string `koanf:"internal"`
-	// Insecure allows clients on other machines to send tokens without TLS and without a
-	// trusted proxy. Anybody on the network path can then read the tokens and act as those
-	// users. Default false.
-	Insecure bool `koanf:"insecure"`
+// ConfigInitCmd prints a configuration file with all settings.
+type ConfigInitCmd struct {
+	File string `arg:"" optional:"" help:"File to create. It must not exist yet. Default: print to standard output."`
 }
 
-// Operator has settings for those who run the server. Only they have access to backups, dead
-// letters, profiles and everything else that contains messages.
-type Operator struct {
-	// Socket is the Unix socket for the operator's commands. Only root and the server's own
-	// user can use it. Default: operator.sock in data_dir.
-	Socket string `koanf:"socket"`
-	// Names are host names, for example "kith", that requests to listen.internal may use, in
-	// addition to IP addresses and localhost. Others are refused, so that web pages cannot
-	// use the operator's browser to send requests. Default: none.
-	Names []string `koanf:"names"`
-	// MetricsTokenFile is a file with a secret of at least 32 bytes that only its owner can
-	// read (mode 0600). Requests with this secret as a bearer token can read /metrics.
-	// Default: none; then metrics are only at the socket.
-	MetricsTokenFile string `koanf:"metrics_token_file"`
-	// BackupDir is the only folder for backups. On the same disk as data_dir they take
-	// milliseconds. Default: backups in data_dir.
-	BackupDir string `koanf:"backup_dir"`
+// Help is what `kith config init --help` says below its first line.
+func (ConfigInitCmd) Help() string {
+	return "Examples:\n\n  kith config init kith.toml\n  kith config init | less\n\n" +
+		"All settings are commented out. A setting that is not in the file has the default of the installed version."
 }
 
-// Storage configures the store. Sizes in bytes can be written as "64MiB" or "1GiB".
-type Storage struct {
-	// CacheBytes is the memory for cached data from the disk. Default 256 MiB, enough for
-	// about a million messages, or an eighth of the memory of the machine or the cgroup if
-	// that is less.
-	CacheBytes int64 `koanf:"cache_bytes"`
-	// MemTableBytes is the amount of writes that are collected in memory before they go to a
-	// file. Default 64 MiB, or a sixty-fourth of the memory if that is less. Up to four times
-	// as much is used while files are being written.
-	MemTableBytes int64 `koanf:"mem_table_bytes"`
-	// MinFreeBytes is the free disk space below which the server refuses writes. Default
-	// 1 GiB, which compactions may need. With 0 it never refuses, and stops when the disk is
-	// full.
-	MinFreeBytes int64 `koanf:"min_free_bytes"`
-	// PurgeEvery is how often the bytes of everything that was erased, revoked or has expired are
-	// removed from the files of the store, from 1h to 30d. That rewrites most of the store. After an
-	// erasure it happens earlier, as far as a hundredth of a core allows. Default 24h.
-	PurgeEvery time.Duration `koanf:"purge_every"`
-}
-
-// Log configures the log.
-type Log struct {
-	// Level is the lowest level that is logged: debug, info, warn or error. Default info.
-	Level slog.Level `koanf:"level"`
-	// Format is "text" or "json". Default text.
-	Format string `koanf:"format"`
-}
-
-// A Tenant is one isolated customer.
-type Tenant struct {
-	// Profile is the built-in policy profile. It is required, except for a single tenant
-	// "demo", whose default is "dev", which has no rate limits, or "kaliu" if other machines
-	// can reach the server.
-	Profile string `koanf:"profile"`
-	// Policy has the settings of the profile, which can be changed one by one.
-	Policy entity.Policy `koanf:"policy"`
-	// Accounts says who knows the users: "own" if your app signs their tokens, "kith" if people sign up
-	// and in here, as the section sign_in says. Default: "own", but "kith" with `kith dev`.
-	Accounts string `koanf:"accounts"`
-	// SignIn says how.
-	SignIn signin.Config `koanf:"sign_in"`
-	// Audience must be in the claim "aud" of tokens. Default: the claim is not checked. Set
-	// it if the issuer also signs tokens for other servers.
-	Audience string `koanf:"audience"`
-	// Keys verify the tenant's tokens. Default: a key that the server creates in
-	// <data_dir>/keys, and that `kith token` uses on the server's machine.
-	Keys KeyFiles `koanf:"keys"`
-	// Terms is a folder with the texts that people accept, by version and language. Package
-	// policies describes its form. Default: Kith's own text about privacy. It is read at the
-	// start; policy.accept_terms says whether people have to accept it.
-	Terms string `koanf:"terms"`
-	// Areas is a file from `kith geo areas`, with the areas in which people nearby are shown. It is
-	// read at the start. Default: a map that is built in.
-	Areas string `koanf:"areas"`
-	// RunBy says who runs the server and how to reach them, for example "Harbour Club,
-	// help@harbour.example". People see it while they are suspended, frozen or too young.
-	RunBy string `koanf:"run_by"`
-	// Webhook receives the events of the tenant's conversations. Default: none.
-	Webhook outbound.Webhook `koanf:"webhook"`
-	// Scanner looks at each file before others can fetch it. Default: none.
-	Scanner files.Scanner `koanf:"scanner"`
-	// Translator translates messages for people who turn that on. Default: none.
-	Translator translate.Translator `koanf:"translator"`
-	// Transcriber writes down voice messages for people who turn that on. Default: none.
-	Transcriber translate.Transcriber `koanf:"transcriber"`
-	// Processors has the names and the privacy policies of those who get data, by their ids in the
-	// register. Who is in the register follows from the other settings.
-	Processors map[string]processors.Label `koanf:"processors"`
-	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
-	Push push.Config `koanf:"push"`
-	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.
-	Review review.Config `koanf:"review"`
-}
-
-// KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.
-// A token must use the algorithm for which its key is listed.
-type KeyFiles struct {
-	// EdDSA, RS256 and ES256 are public keys in PEM.
-	EdDSA string `koanf:"eddsa"`
-	RS256 string `koanf:"rs256"`
-	ES256 string `koanf:"es256"`
-	// HS256 is a file with a secret of at least 32 bytes that only its owner can read (mode
-	// 0600).
-	HS256 string `koanf:"hs256"`
-	// JWKS is a file with a set of public keys, selected by the key id (kid) of tokens. Like
-	// the others it is read at the start and on SIGHUP; removed keys are invalid at once.
-	JWKS string `koanf:"jwks"`
-}
-
-// ConfigFlags are the flags for the configuration. Empty ones were not given.
-type ConfigFlags struct {
-	File           string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file in TOML. Default: $$KITH_CONFIG, or none."`
-	DataDir        string   `name:"data-dir" placeholder:"DIR" help:"Folder of the store and of the keys (data_dir; default: data)."`
-	ListenWS       string   `name:"listen-ws" placeholder:"HOST:PORT" help:"Address for WebSocket (listen.ws; default: 127.0.0.1:8000)."`
-	ListenTCP      string   `name:"listen-tcp" placeholder:"HOST:PORT" help:"Address for raw TCP, for Kith's own clients (listen.tcp; default: none)."`
-	ListenHTTP     string   `name:"listen-http" placeholder:"HOST:PORT" help:"Address for HTTP (listen.http; default: that of --listen-ws)."`
-	ListenInternal string   `name:"listen-internal" placeholder:"HOST:PORT" help:"Address for health, metrics and the operator's commands (listen.internal; default: 127.0.0.1:8002)."`
-	LogLevel       string   `name:"log-level" placeholder:"LEVEL" help:"debug, info, warn or error (log.level; default: info)."`
-	Set            []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting except secrets, by its key in the file, for example tenants.demo.policy.edit_window=1h. Can be repeated."`
-}
-
-// Default returns the default configuration.
-func Default() Config {
-	policy, _ := entity.Profile(demoProfile) // A built-in one.
-	return Config{
-		DataDir: "data",
-		Listen:  Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},
-		Storage: Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30, PurgeEvery: 24 * time.Hour},
-		Tenants: map[string]Tenant{demoTenant: {Profile: demoProfile, Policy: policy}},
-
-		Web:                      true,
-		Docs:                     true,
-		Search:                   true,
-		MaxConnections:           10_000,
-		MaxConnectionsPerAddress: 200,
-		MaxUnauthenticated:       3000,
-
-		HTTP:            httpapi.DefaultConfig(),
-		Files:           files.DefaultConfig(),
-		Log:             Log{Level: slog.LevelInfo, Format: "text"},
-		ShutdownTimeout: 10 * time.Second,
+// Run prints or creates the file.
+func (c *ConfigInitCmd) Run() error {
+	if c.File == "" {
+		_, err := io.WriteString(os.Stdout, settings.Template())
+		return err
 	}
-}
-
-// Load returns the configuration from the file, the environment (as in os.Environ) and the
-// flags. Its error has a line for each problem.
-func Load(flags ConfigFlags, environ []string) (Config, error) {
-	file, err := fileLayer(flags.File, environ)
-	if err != nil {
-		return Config{}, err
-	}
-	given, err := flagLayer(flags)
-	if err != nil {
-		return Config{}, err
-	}
-	return compose(file, envLayer(environ), given)
-}
-
-// compose applies layers to the defaults. Later layers override earlier ones.
-func compose(layers ...layer) (Config, error) {
-	all := koanf.New(".")
-	var errs []error
-	for _, l := range layers {
-		errs = append(errs, l.check()...)
-		if err := all.Load(l, nil); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", l.name, err))
-		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		return Config{}, err
-	}
-	merged := layer{name: "configuration", values: all.Raw(), spell: dotted}
-	addDemo(merged.values, profileFor(merged.values))
-	c := Default()
-	c.fit(memoryOf(os.DirFS("/")))
-	if problems := decode(&c, merged.values); len(problems) > 0 {
-		return Config{}, errors.Join(merged.errors(problems)...)
-	}
-	return c, c.Validate()
-}
-
-// profileFor returns the default profile of the tenant "demo", which depends on whether other
-// machines can reach the server.
-func profileFor(values map[string]any) string {
-	c := Default()
-	decode(&c, map[string]any{"listen": values["listen"]}) // Its problems are reported later.
-	if c.publicDoor() != "" {
-		return publicProfile
-	}
-	return demoProfile
-}
-
-// addDemo sets the profile of the tenant "demo", if it has none and there is no other tenant.
-func addDemo(values map[string]any, profile string) {
-	tenants, _ := values["tenants"].(map[string]any)
-	demo, named := tenants[demoTenant].(map[string]any)
-	if len(tenants) > 1 || len(tenants) == 1 && !named {
-		return
-	}
-	if demo == nil {
-		demo = map[string]any{}
-	}
-	if _, ok := demo["profile"]; !ok {
-		demo["profile"] = profile
-	}
-	values["tenants"] = map[string]any{demoTenant: demo}
-}
-
-// A layer is a source of settings. It implements koanf's Provider.
-type layer struct {
-	name   string // for error messages
-	values map[string]any
-	spell  func(key string) string // returns the name of a setting in this source
-}
-
-func (l layer) Read() (map[string]any, error) { return l.values, nil }
-func (l layer) ReadBytes() ([]byte, error)    { return nil, errors.ErrUnsupported }
-
-// check returns the errors in this layer, with the names of settings that it uses.
-func (l layer) check() []error {
-	var scratch Config
-	return l.errors(decode(&scratch, l.values))
-}
-
-func (l layer) errors(problems []problem) []error {
-	var errs []error
-	for _, p := range problems {
-		text := fmt.Sprintf("%s: %s %s", l.name, l.spell(p.key), p.text)
-		if p.nearest != "" {
-			text += fmt.Sprintf("; did you mean %s?", l.spell(p.nearest))
-		}
-		errs = append(errs, errors.New(text))
-	}
-	return errs
-}
-
-func dotted(key string) string { return key }
-
-// fileLayer reads the configuration file, if one is named.
-func fileLayer(path string, environ []string) (layer, error) {
-	for _, pair := range environ {
-		if value, ok := strings.CutPrefix(pair, envFile+"="); ok && path == "" {
-			path = value
-		}
-	}
-	l := layer{name: path, spell: dotted}
-	if path == "" {
-		return l, nil
-	}
-	text, err := readBounded(path)
-	if err != nil {
-		return l, fmt.Errorf("read the configuration: %w", err)
-	}
-	l.values, err = parse(path, text)
-	return l, err
-}
-
-// parse parses a configuration file. Errors have the position.
-func parse(path string, text []byte) (map[string]any, error) {
-	values, err := toml.Parser().Unmarshal(text)
-	var syntax *gotoml.DecodeError
-	if errors.As(err, &syntax) {
-		row, column := syntax.Position()
-		return nil, fmt.Errorf("%s:%d:%d: %w", path, row, column, err)
+	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s already exists and was not changed", c.File)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return err
 	}
-	return values, nil
+	_, err = io.WriteString(f, settings.Template())
+	return errors.Join(err, f.Close())
 }
 
-// readBounded reads a file of at most maxFileBytes.
-func readBounded(path string) (text []byte, err error) {
-	f, err := os.Open(path)
+// ConfigCheckCmd reports errors in a configuration.
+type ConfigCheckCmd struct {
+	settings.Flags
+
+	Path string `arg:"" optional:"" help:"Configuration file to check. Default: that of --config or $$KITH_CONFIG."`
+	JSON bool   `name:"json" help:"Print the errors as one line of JSON."`
+}
+
+// Help is what `kith config check --help` says below its first line.
+func (ConfigCheckCmd) Help() string {
+	return "Examples:\n\n  kith config check /etc/kith.toml\n  kith config check --config kith.toml --set listen.http=:8080\n\n" +
+		"It also checks the environment, the flags, and the files with keys and certificates."
+}
+
+// Run checks the configuration, and returns an error if it has any.
+func (c *ConfigCheckCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+
+func (c *ConfigCheckCmd) run(out io.Writer, environ []string) error {
+	if c.Path != "" && c.File != "" {
+		return usage("specify only one file, as an argument or with --config")
+	}
+	flags := c.Flags
+	if c.Path != "" {
+		flags.File = c.Path
+	}
+	file, faults := settings.Check(flags, environ)
+	if c.JSON {
+		if err := printJSON(out, struct {
+			OK       bool             `json:"ok"`
+			File     string           `json:"file,omitempty"`
+			Problems []settings.Fault `json:"problems"`
+		}{len(faults) == 0, file, faults}); err != nil {
+			return err
+		}
+	} else {
+		for _, f := range faults {
+			if _, err := fmt.Fprintln(out, f); err != nil {
+				return err
+			}
+		}
+	}
+	switch {
+	case len(faults) == 1:
+		return errors.New("the configuration has an error")
+	case len(faults) > 1:
+		return fmt.Errorf("the configuration has %d errors", len(faults))
+	case !c.JSON:
+		_, err := fmt.Fprintln(out, "the configuration is valid")
+		return err
+	}
+	return nil
+}
+
+// ConfigShowCmd shows the effective configuration.
+type ConfigShowCmd struct {
+	settings.Flags
+
+	JSON bool `name:"json" help:"Print it as one line of JSON."`
+}
+
+// Help is what `kith config show --help` says below its first line.
+func (ConfigShowCmd) Help() string {
+	return "Examples:\n\n  kith config show --config kith.toml\n  kith config show --json | jq .tenants.demo.policy\n\n" +
+		"Secrets are not shown. What is printed is a configuration file, but for them."
+}
+
+// Run shows it.
+func (c *ConfigShowCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+
+func (c *ConfigShowCmd) run(out io.Writer, environ []string) error {
+	config, err := settings.Load(c.Flags, environ)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	text, err = io.ReadAll(io.LimitReader(f, maxFileBytes+1))
-	if err == nil && len(text) > maxFileBytes {
-		err = &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("it is larger than %d bytes", maxFileBytes)}
+	if c.JSON {
+		return printJSON(out, settings.Tree(config))
 	}
-	return text, err
-}
-
-// envLayer is the variables that begin with KITH_. One that is no setting is an
-// error, as a wrong key in the file is: nobody misses a setting by a letter.
-func envLayer(environ []string) layer {
-	l := layer{name: "environment", values: map[string]any{}, spell: envName}
-	environ = slices.Sorted(slices.Values(environ))
-	for _, pair := range environ {
-		name, value, _ := strings.Cut(pair, "=")
-		if key, ours := strings.CutPrefix(name, envPrefix); ours && name != envFile && name != envToken {
-			insert(l.values, strings.Split(strings.ToLower(key), "__"), value)
-		}
-	}
-	return l
-}
-
-// envName is the variable for a setting.
-func envName(key string) string {
-	return envPrefix + strings.ToUpper(strings.ReplaceAll(key, ".", "__"))
-}
-
-// flagLayer is what the flags say; --set first, so that a flag of its own wins.
-func flagLayer(f ConfigFlags) (layer, error) {
-	l := layer{name: "flags", values: map[string]any{}, spell: dotted}
-	for _, pair := range f.Set {
-		key, value, ok := strings.Cut(pair, "=")
-		if !ok {
-			return l, fmt.Errorf("flags: --set %s has no value; it is --set KEY=VALUE", pair)
-		}
-		if name := key[strings.LastIndexByte(key, '.')+1:]; withoutSecret(name, value) != value {
-			return l, fmt.Errorf("flags: --set %s contains a secret, but everybody on this machine can read command lines; "+
-				"put it in the configuration file, or in the environment variable %s", key, envName(key))
-		}
-		insert(l.values, strings.Split(key, "."), value)
-	}
-	for _, given := range []struct{ key, value string }{
-		{"data_dir", f.DataDir},
-		{"listen.ws", f.ListenWS},
-		{"listen.tcp", f.ListenTCP},
-		{"listen.http", f.ListenHTTP},
-		{"listen.internal", f.ListenInternal},
-		{"log.level", f.LogLevel},
-	} {
-		if given.value != "" {
-			insert(l.values, strings.Split(given.key, "."), given.value)
-		}
-	}
-	return l, nil
-}
-
-// insert puts a value into a tree. If a section and a value have the same key, the value is
-// kept, and decode reports it.
-func insert(tree map[string]any, path []string, value string) {
-	for _, section := range path[:len(path)-1] {
-		next, there := tree[section]
-		if !there {
-			next = map[string]any{}
-			tree[section] = next
-		}
-		below, ok := next.(map[string]any)
-		if !ok {
-			return
-		}
-		tree = below
-	}
-	tree[path[len(path)-1]] = value
+	_, err = io.WriteString(out, settings.Text(config))
+	return err
 }

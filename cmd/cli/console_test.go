@@ -23,6 +23,9 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
+	"kith/cmd/node"
+	"kith/cmd/settings"
 	"kith/gateway/certs"
 	"kith/gateway/console"
 	"kith/gateway/httpapi"
@@ -87,7 +90,7 @@ func (s *served) echoingHook(t *testing.T) {
 		http.Error(w, string(body), http.StatusBadGateway)
 	}))
 	t.Cleanup(hook.Close)
-	_, err := s.outbound.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
+	_, err := s.Outbound.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
 	must(t, err)
 }
 
@@ -108,7 +111,7 @@ func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
 			t.Errorf("%s with %v: %d %.100s", path, fields, status, text)
 		}
 	}
-	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.console.Questions())) {
+	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.Console.Questions())) {
 		for _, f := range [][]string{{"Kith-Console", ""}, {"Kith-Console", "guess"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}, {"Host", "evil.example", "Origin", "http://evil.example"}} {
 			refused("/admin/"+name, "{}", f...)
 		}
@@ -131,7 +134,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After)}
 	all := ""
 	for range 2 {
-		for _, name := range slices.Sorted(maps.Keys(s.console.Questions())) {
+		for _, name := range slices.Sorted(maps.Keys(s.Console.Questions())) {
 			if !strings.Contains(name, "/") {
 				all += p.ask("/admin/"+name, cmp.Or(bodies[name], "{}"))
 			}
@@ -156,7 +159,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
 		t.Errorf("recorded: %v, want %q", list, want)
 	}
-	_, err := operator{s.node}.Erase("demo", "bob")
+	_, err := (node.Operator{s.Node}).Erase("demo", "bob")
 	must(t, err)
 	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)
@@ -165,12 +168,12 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 
 func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	s := serve(t, t.TempDir())
-	next := s.config
+	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
-	next.MaxConnections, next.Tenants = 300, map[string]Tenant{"demo": demo, "new": demo}
-	s.reread = func() (Config, error) { return next, nil }
-	s.reload()
+	next.MaxConnections, next.Tenants = 300, map[string]settings.Tenant{"demo": demo, "new": demo}
+	s.Reread = func() (settings.Config, error) { return next, nil }
+	s.Reload()
 	var shown struct{ Settings []console.Setting }
 	if strings.Contains(s.consolePage(t).ask("/admin/configuration", "{}", &shown), hookSecret) {
 		t.Error("a secret is shown")
@@ -190,21 +193,21 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 
 func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
-	next := s.config
+	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.SignIn.NetworkMaps = []string{"console.go"}
-	next.Tenants = map[string]Tenant{"demo": demo}
-	s.reread = func() (Config, error) { return next, nil }
-	s.reload()
+	next.Tenants = map[string]settings.Tenant{"demo": demo}
+	s.Reread = func() (settings.Config, error) { return next, nil }
+	s.Reload()
 	said := s.consolePage(t).ask("/admin/overview", "{}")
-	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.readFiles() == nil {
-		t.Errorf("a map that is none and a removed tenant: %s; config check: %v", said, next.readFiles())
+	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.ReadFiles() == nil {
+		t.Errorf("a map that is none and a removed tenant: %s; config check: %v", said, next.ReadFiles())
 	}
 }
 
 func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
 	s := serve(t, t.TempDir())
-	p, backup := s.consolePage(t), filepath.Join(s.backups, "old")
+	p, backup := s.consolePage(t), filepath.Join(s.BackupDir, "old")
 	for _, c := range []struct {
 		user string
 		age  time.Duration
@@ -233,8 +236,8 @@ func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
 // crowded returns a server whose store has accounts, and nothing else about them.
 func crowded(t testing.TB, people int) *served {
 	s := serve(t, t.TempDir())
-	tenant, _ := s.host.Tenant("demo")
-	table := s.host.Registry.Declarations()["Account"].Number
+	tenant, _ := s.Host.Tenant("demo")
+	table := s.Host.Registry.Declarations()["Account"].Number
 	s.end(t)
 	rows := make([]entity.Write, people)
 	for i := range rows {
@@ -245,9 +248,9 @@ func crowded(t testing.TB, people int) *served {
 		rows[i] = entity.Write{Key: append(binary.BigEndian.AppendUint64(key, ref.ID), byte(table)), Val: val}
 	}
 	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.dir, storeFolder), Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
-	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.host.Now()}))
+	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.Host.Now()}))
 	for some := range slices.Chunk(rows, 50_000) {
 		must(t, db.Commit(some))
 	}
@@ -272,9 +275,9 @@ func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
 			t.Fatalf("a page has %d people, want 50", len(page.Items))
 		}
 	}
-	accounts, census := s.host.Registry.Declarations()["Account"], entity.Census{}
+	accounts, census := s.Host.Registry.Declarations()["Account"], entity.Census{}
 	for !census.Done {
-		must(t, census.Count(s.db, 7))
+		must(t, census.Count(s.DB, 7))
 		if n := census.Size(accounts).Rows; census.Shards > 16 && (n < people*3/4 || n > people*5/4) {
 			t.Fatalf("after %d shards the estimate is %d, want about %d", census.Shards, n, people)
 		}
@@ -305,7 +308,7 @@ func TestTopCountsMessagesAtBothDoors(t *testing.T) {
 	s := serve(t, t.TempDir())
 	talk := s.direct(t)
 	s.say(t, "ann", talk, "over HTTP")
-	send := CallCmd{DoorFlags: s.as("bob", s.webSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: patience}
+	send := CallCmd{DoorFlags: s.as("bob", s.WebSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: patience}
 	if send.run(nil, io.Discard) == nil {
 		t.Fatal("an empty message was sent")
 	}
@@ -324,9 +327,9 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 	s.echoingHook(t)
 	s.say(t, "ann", s.direct(t), "hello")
 	s.consolePage(t).await("/admin/overview", "webhook of demo")
-	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.log, Metrics: s.metrics})
+	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
 	must(t, err) // Only a server with TLS has its metric.
-	resp, err := httpapi.Operator("").Get("http://" + s.ops.Addr().String() + "/metrics")
+	resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)
 	must(t, errors.Join(err, resp.Body.Close()))

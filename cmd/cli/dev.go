@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/signal"
@@ -11,13 +12,16 @@ import (
 	"slices"
 	"syscall"
 
+	"kith/cmd/node"
+	"kith/cmd/settings"
+	"kith/gateway/signin"
 	"kith/loadtest/replay"
 	"kith/loadtest/town"
 )
 
 // DevCmd runs one node with a town in it.
 type DevCmd struct {
-	ConfigFlags
+	settings.Flags
 
 	Keep  bool    `help:"Use the data folder of the configuration, and leave it. Default: a new folder that goes at the end."`
 	Pace  float64 `placeholder:"N" help:"How much faster than usual everything happens. Default: 1, with --logs 10."`
@@ -43,7 +47,7 @@ func (DevCmd) Help() string {
 
 // Run lives until it is told to stop.
 func (c *DevCmd) Run() (err error) {
-	config, err := Load(c.ConfigFlags, os.Environ())
+	config, err := settings.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
@@ -62,7 +66,7 @@ func (c *DevCmd) Run() (err error) {
 	case c.Clock > 1 && c.Keep:
 		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
 	case !c.Keep:
-		if config.Operator.BackupDir, err = config.backupDir(); err != nil { // Backups outlive the new folder.
+		if config.Operator.BackupDir, err = config.BackupDir(); err != nil { // Backups outlive the new folder.
 			return err
 		}
 		if config.DataDir, err = os.MkdirTemp("", "kith-dev-"); err != nil {
@@ -76,52 +80,52 @@ func (c *DevCmd) Run() (err error) {
 	}
 	defer func() { err = errors.Join(err, model.stop()) }()
 	model.fill(&config)
-	config.Mailbox = config.mailbox(os.Stdout)
-	tuneMemory(os.Getenv, os.DirFS("/"))
-	n, err := newNode(config, newLog(config.Log), false)
+	config.Mailbox = mailbox(config, os.Stdout)
+	node.TuneMemory(os.Getenv, os.DirFS("/"))
+	n, err := node.New(config, node.NewLog(config.Log), false)
 	if err != nil {
 		return err
 	}
-	n.reread = func() (Config, error) {
-		again, err := Load(c.ConfigFlags, os.Environ())
+	n.Reread = func() (settings.Config, error) {
+		again, err := settings.Load(c.Flags, os.Environ())
 		again.DataDir, again.Operator, again.ClockSpeed = config.DataDir, config.Operator, config.ClockSpeed
 		model.fill(&again)
 		return again, err
 	}
-	go giveBack(n.draining) // Until the node is told to stop.
-	if err := n.start(); err != nil {
-		return errors.Join(err, n.db.Close())
+	go n.GiveBackMemory() // Until the node is told to stop.
+	if err := n.Start(); err != nil {
+		return errors.Join(err, n.DB.Close())
 	}
 	return c.live(n)
 }
 
 // live has the people live until the node ends.
-func (c *DevCmd) live(n *node) error {
+func (c *DevCmd) live(n *node.Node) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	over := make(chan error, 1)
 	go func() { over <- c.people(ctx, n) }() // They end before the node does, or with it.
-	ended := n.wait()
+	ended := wait(n)
 	stop()
 	return errors.Join(ended, <-over)
 }
 
 // people lets people live in the node until ctx ends. Visitors are told when they can come.
-func (c *DevCmd) people(ctx context.Context, n *node) error {
-	serve := ServeCmd{ConfigFlags: c.ConfigFlags}
+func (c *DevCmd) people(ctx context.Context, n *node.Node) error {
+	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
-		serve.DataDir = n.config.DataDir
+		serve.DataDir = n.Config.DataDir
 	}
 	welcome := func() error { return serve.welcome(os.Stdout, n) }
 	if c.Logs != "" {
 		return errors.Join(welcome(), c.replay(ctx, n))
 	}
-	t, err := town.Open(ctx, n.town(c.Pace))
+	t, err := town.Open(ctx, townOf(n, c.Pace))
 	switch {
 	case ctx.Err() != nil:
 		return nil
 	case err != nil:
-		n.log.Error("the town cannot be built, so nobody talks; the server runs without it. Without --keep and settings there is a new one", "error", err)
+		n.Log.Error("the town cannot be built, so nobody talks; the server runs without it. Without --keep and settings there is a new one", "error", err)
 		return welcome()
 	}
 	err = welcome()
@@ -129,17 +133,17 @@ func (c *DevCmd) people(ctx context.Context, n *node) error {
 	return err
 }
 
-// town describes the town that comes with the program.
-func (n *node) town(pace float64) town.Config {
+// townOf describes the town that comes with the program.
+func townOf(n *node.Node, pace float64) town.Config {
 	return town.Config{
-		URL: n.webSocketURL(), HTTP: n.httpURL(), Pace: pace, Now: n.host.Now, Clock: float64(n.config.ClockSpeed),
-		Token:   n.townToken,
-		Trouble: func(err error) { n.log.Warn("somebody in the town has a problem", "error", err) },
+		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
+		Token:   townTokens(n),
+		Trouble: func(err error) { n.Log.Warn("somebody in the town has a problem", "error", err) },
 	}
 }
 
 // replay replays days until ctx is over: when all have ended, others begin.
-func (c *DevCmd) replay(ctx context.Context, n *node) error {
+func (c *DevCmd) replay(ctx context.Context, n *node.Node) error {
 	logs, err := filepath.Glob(filepath.Join(c.Logs, "*.txt"))
 	if err != nil {
 		return fmt.Errorf("--logs: %w", err)
@@ -151,14 +155,14 @@ func (c *DevCmd) replay(ctx context.Context, n *node) error {
 	if c.Seed == 0 {
 		c.Seed = rand.Uint64()
 	}
-	fmt.Printf("\nThe groups, of which ann, bob and cat are members (to look on: kith tail c:NUMBER --as ann --data-dir %s):\n\n", n.config.DataDir)
+	fmt.Printf("\nThe groups, of which ann, bob and cat are members (to look on: kith tail c:NUMBER --as ann --data-dir %s):\n\n", n.Config.DataDir)
 	rng := rand.New(rand.NewPCG(c.Seed, 0))
 	for ctx.Err() == nil {
 		slices.Sort(logs)
 		rng.Shuffle(len(logs), func(i, j int) { logs[i], logs[j] = logs[j], logs[i] })
 		err := replay.Run(ctx, replay.Config{
-			URL:   n.webSocketURL(),
-			Token: n.townToken,
+			URL:   n.WebSocketURL(),
+			Token: townTokens(n),
 			Logs:  logs[:min(c.Days, len(logs))], Pace: c.Pace, Visitors: people, Seed: rng.Uint64(),
 			Say: func(sentence string) { fmt.Println(" ", sentence) },
 		})
@@ -169,13 +173,21 @@ func (c *DevCmd) replay(ctx context.Context, n *node) error {
 	return nil
 }
 
-// townToken mints a token for somebody of the town, or for a visitor who is
-// about to be made a member.
-func (n *node) townToken(user string) (string, error) {
-	token := TokenCmd{User: user, Device: "town", TTL: "24h"}
-	claims, err := token.claims(n.config, n.host.Now())
-	if err != nil {
-		return "", err
+// townTokens mints tokens for the people of the town, and for visitors who are about to be made members.
+func townTokens(n *node.Node) func(user string) (string, error) {
+	return func(user string) (string, error) {
+		return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(n.Config, n.Host.Now())
 	}
-	return mint(n.config, claims)
+}
+
+// mailbox returns where a development server puts its codes, or nil if others can reach it: whoever
+// reads them can sign in as anybody.
+func mailbox(c settings.Config, out io.Writer) *signin.Mailbox {
+	switch {
+	case c.PublicDoor() != "" || len(c.TrustedProxies) > 0:
+		return nil
+	case onTerminal(out):
+		return &signin.Mailbox{Terminal: out}
+	}
+	return &signin.Mailbox{}
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"kith/cmd/settings"
 	"kith/gateway/assist"
 	"kith/gateway/models/standin"
 	"kith/gateway/processors"
@@ -38,7 +39,7 @@ func startStandIn() (*standIn, error) {
 func (s *standIn) stop() error { return s.server.Close() }
 
 // fill gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
-func (s *standIn) fill(c *Config) {
+func (s *standIn) fill(c *settings.Config) {
 	if len(c.Assistants) == 0 {
 		c.Assistants = map[string]assist.Config{"echo": {
 			URL: s.url, Model: standin.Model, Name: "Echo", Provider: "kith dev",

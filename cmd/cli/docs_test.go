@@ -19,7 +19,7 @@ func TestTheDocumentationFollowsTheConfiguration(t *testing.T) {
 		t.Run(c.setting, func(t *testing.T) {
 			s := serve(t, t.TempDir(), "tenants.demo.profile=dev", c.setting)
 			client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-			resp, err := client.Get(s.httpURL() + "/docs/Messages.Edit")
+			resp, err := client.Get(s.HTTPURL() + "/docs/Messages.Edit")
 			must(t, err)
 			defer resp.Body.Close()
 			page, err := io.ReadAll(resp.Body)

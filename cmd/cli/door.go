@@ -4,20 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"os"
 	"strings"
 	"time"
 
+	"kith/cmd/settings"
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
-	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
-
-// envToken is the environment variable with the token for commands that call a server.
-const envToken = envPrefix + "TOKEN"
 
 // DoorFlags select the server and the user for a command.
 type DoorFlags struct {
@@ -39,34 +35,30 @@ type DoorFlags struct {
 const callTTL = "1h"
 
 // config returns the configuration of the server.
-func (f *DoorFlags) config() (Config, error) {
-	return Load(ConfigFlags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
+func (f *DoorFlags) config() (settings.Config, error) {
+	return settings.Load(settings.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
 }
 
 // token returns a token to connect with.
 func (f *DoorFlags) token() (string, error) {
 	given := f.Token
 	if given == "" && f.As == "" {
-		given = os.Getenv(envToken)
+		given = os.Getenv(settings.EnvToken)
 	}
 	switch {
 	case given != "":
 		return given, nil
 	case f.As == "":
-		return "", usage("specify a user: with --as USER on the server's machine, or with a token in the environment variable " + envToken)
+		return "", usage("specify a user: with --as USER on the server's machine, or with a token in the environment variable " + settings.EnvToken)
 	}
 	config, err := f.config()
 	if err != nil {
 		return "", err
 	}
-	if socket, err := config.operatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
+	if socket, err := config.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
 		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", config.DataDir)
 	}
-	claims, err := (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).claims(config, time.Now())
-	if err != nil {
-		return "", err
-	}
-	return mint(config, claims)
+	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(config, time.Now())
 }
 
 // address returns the URL of the server. Without --addr it is the address for a scheme, http
@@ -78,11 +70,11 @@ func (f *DoorFlags) address(scheme string) (*url.URL, error) {
 		if err != nil {
 			return nil, err
 		}
-		at := config.Listen.http()
+		at := config.Listen.ForHTTP()
 		if scheme == "ws" {
 			at = config.Listen.WS
 		}
-		given = config.urlOf(scheme, onThisMachine(at))
+		given = config.URLOf(scheme, settings.OnThisMachine(at))
 	}
 	if !strings.Contains(given, "://") {
 		given = scheme + "://" + given
@@ -91,48 +83,12 @@ func (f *DoorFlags) address(scheme string) (*url.URL, error) {
 	if err != nil || u.Host == "" {
 		return nil, usage(fmt.Sprintf("--addr %s is invalid; examples are http://127.0.0.1:8000 and ws://127.0.0.1:8000", given))
 	}
-	u.Host = onThisMachine(u.Host)
+	u.Host = settings.OnThisMachine(u.Host)
 	u.Path = strings.TrimSuffix(u.Path, "/")
 	if (u.Scheme == "ws" || u.Scheme == "wss") && u.Path == "" {
 		u.Path = wire.SocketPath
 	}
 	return u, nil
-}
-
-// onThisMachine returns the address for connecting to a server on this machine that listens
-// on an address, which may mean all addresses.
-func onThisMachine(address string) string {
-	host, port, err := net.SplitHostPort(address)
-	if ip := net.ParseIP(host); err == nil && (host == "" || ip.IsUnspecified()) {
-		return "127.0.0.1:" + port
-	}
-	return address
-}
-
-// urlOf returns the URL of an address for clients. scheme is the one without TLS. With TLS,
-// the host is the name in the certificate.
-func (c Config) urlOf(scheme, address string) string {
-	if !c.TLS.Set() {
-		return scheme + "://" + address
-	}
-	scheme = map[string]string{"http": "https", "ws": "wss", "tcp": "tls"}[scheme]
-	host, port, err := net.SplitHostPort(address)
-	name := c.TLS.Name()
-	if err != nil || name == "" || limit.IsLoopback(host) {
-		return scheme + "://" + address
-	}
-	if port == "443" && scheme != "tls" {
-		return scheme + "://" + name
-	}
-	return scheme + "://" + net.JoinHostPort(name, port)
-}
-
-// pageURL returns the address of the web client: a name of the server, or else this machine.
-func (c Config) pageURL() string {
-	if c.TLS.Name() != "" {
-		return c.urlOf("http", c.Listen.http())
-	}
-	return c.urlOf("http", onThisMachine(c.Listen.http()))
 }
 
 // call calls a method with a JSON request, over HTTP, WebSocket or TCP.

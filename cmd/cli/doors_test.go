@@ -7,25 +7,27 @@ import (
 	"testing"
 	"time"
 
+	"kith/cmd/node"
+	"kith/cmd/settings"
 	"kith/gateway/client"
 	"kith/gateway/socket"
 )
 
 // started runs a node with every door open.
-func started(t *testing.T) *node {
+func started(t *testing.T) *node.Node {
 	t.Helper()
-	c, err := Load(ConfigFlags{
+	c, err := settings.Load(settings.Flags{
 		DataDir: t.TempDir(), ListenWS: "127.0.0.1:0", ListenTCP: "127.0.0.1:0", ListenHTTP: "127.0.0.1:0", ListenInternal: "127.0.0.1:0",
 		Set: []string{"storage.min_free_bytes=0", "operator.names=x"},
 	}, nil)
 	must(t, err)
-	n, err := newNode(c, slog.New(slog.DiscardHandler), false)
+	n, err := node.New(c, slog.New(slog.DiscardHandler), false)
 	must(t, err)
-	must(t, n.start())
+	must(t, n.Start())
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.ShutdownTimeout)
 		defer cancel()
-		must(t, n.stop(ctx))
+		must(t, n.Stop(ctx))
 	})
 	return n
 }
@@ -34,21 +36,21 @@ func started(t *testing.T) *node {
 type caller func(method, request string) (string, error)
 
 // callers are the same person on the same device at each door.
-func callers(t *testing.T, n *node, user string) map[string]caller {
+func callers(t *testing.T, n *node.Node, user string) map[string]caller {
 	t.Helper()
-	claims, err := (&TokenCmd{User: user, Device: "phone", TTL: "1h"}).claims(n.config, time.Now())
+	claims, err := (&TokenCmd{User: user, Device: "phone", TTL: "1h"}).claims(n.Config, time.Now())
 	must(t, err)
-	token, err := mint(n.config, claims)
+	token, err := mint(n.Config, claims)
 	must(t, err)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
 	all := map[string]caller{"HTTP": func(method, request string) (string, error) {
-		reply, err := client.Post(ctx, n.httpURL(), token, method, []byte(request))
+		reply, err := client.Post(ctx, n.HTTPURL(), token, method, []byte(request))
 		return string(reply), err
 	}}
 	for door, url := range map[string]string{
-		"WebSocket": n.webSocketURL(),
-		"raw TCP":   "tcp://" + n.socket.Addr(socket.Stream).String(),
+		"WebSocket": n.WebSocketURL(),
+		"raw TCP":   "tcp://" + n.Socket.Addr(socket.Stream).String(),
 	} {
 		c, err := client.Dial(ctx, client.Config{URL: url, Token: token})
 		must(t, err)

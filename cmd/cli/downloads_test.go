@@ -60,7 +60,7 @@ func TestAPictureLosesItsMetadataAndGetsThumbnails(t *testing.T) {
 		}
 	}
 	s.hasFiles(t, 1)
-	if stored, err := os.ReadFile(filesIn(s.config.filesDir())[0]); err != nil || bytes.Contains(stored, []byte("where ann lives")) {
+	if stored, err := os.ReadFile(filesIn(s.Config.FilesDir())[0]); err != nil || bytes.Contains(stored, []byte("where ann lives")) {
 		t.Errorf("the metadata is stored (%v)", err)
 	}
 }
@@ -88,8 +88,8 @@ func TestADownloadEndsWithTheRightToIt(t *testing.T) {
 	s, file := serve(t, t.TempDir()), noise(48<<20) // More than the buffers of the kernel.
 	ann, bob, cat := s.sharer(t, "ann"), s.sharer(t, "bob"), s.sharer(t, "cat")
 	film := ann.sends(s.club(t), "file", ann.uploads(file, ""))
-	key := sharer{t, s.httpURL(), bearer(s.key(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
-	nobody := sharer{t: t, url: s.httpURL()}
+	key := sharer{t, s.HTTPURL(), bearer(s.key(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
+	nobody := sharer{t: t, url: s.HTTPURL()}
 	nobody.asks("GET", film.path(), nil).want(t, 401, "no token")
 	s.sharer(t, "dan").asks("GET", film.path(), nil).want(t, 404, "")
 
@@ -138,7 +138,7 @@ func TestAPausedDownloadDoesNotHoldUpAStop(t *testing.T) {
 
 func TestALinkOpensOnlyItsFile(t *testing.T) {
 	s := serve(t, t.TempDir())
-	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.httpURL()}
+	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.HTTPURL()}
 	club := s.club(t)
 	one, other := ann.sends(club, "file", ann.uploads([]byte("one"), "")), ann.sends(club, "file", ann.uploads([]byte("other"), ""))
 	link := ann.links(one)
@@ -153,11 +153,11 @@ func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
 	s, file := serve(t, t.TempDir()), noise(1000)
 	ann, bob := s.sharer(t, "ann"), s.sharer(t, "bob")
 	hers := ann.uploads(file, "")
-	must(t, os.Truncate(filesIn(s.config.filesDir())[0], 10))
+	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 10))
 	ann.asks("GET", "/v1/files/"+hers, nil).want(t, 500, "has lost this file")
 	s.hasProblem(t, "object_lost")
 
-	must(t, os.WriteFile(filesIn(s.config.filesDir())[0], noise(len(file)), 0o600))
+	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], noise(len(file)), 0o600))
 	if resp, err := ann.try("GET", "/v1/files/"+hers, nil); err == nil {
 		if _, err := io.ReadAll(resp.Body); errors.Join(err, resp.Body.Close()) == nil {
 			t.Error("a file that the disk has changed arrives as if it were whole")

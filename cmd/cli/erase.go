@@ -11,8 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith/cmd/settings"
 	"kith/gateway/httpapi"
 )
 
@@ -45,11 +44,11 @@ starts with a restored store erases them again before it serves anybody. So keep
 func (c *EraseCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
 
 func (c *EraseCmd) run(in io.Reader, out io.Writer) error {
-	config, err := Load(ConfigFlags{File: c.File, Set: c.Set}, os.Environ())
+	config, err := settings.Load(settings.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {
 		return err
 	}
-	tenant, err := config.tenantNamed(c.Tenant)
+	tenant, err := config.TenantNamed(c.Tenant)
 	if err != nil {
 		return err
 	}
@@ -85,32 +84,4 @@ func (c *EraseCmd) confirm(in io.Reader, out io.Writer) error {
 		return errors.New("nothing was erased, because that is another user id")
 	}
 	return nil
-}
-
-const (
-	// eraseEvery is how often the server looks whether a user is erased, and eraseFor how long.
-	eraseEvery = 20 * time.Millisecond
-	eraseFor   = time.Minute
-)
-
-// Erase implements httpapi.Admin.
-func (o operator) Erase(tenant, user string) (httpapi.Erased, error) {
-	who, err := o.person(tenant, user)
-	if err != nil {
-		return httpapi.Erased{}, err
-	}
-	if _, err := o.call(who, "Accounts.Erase", &pb.EraseAccountRequest{}); err != nil {
-		return httpapi.Erased{}, err
-	}
-	o.log.Info("a user is erased by the operator")
-	for began := time.Now(); time.Since(began) < eraseFor; time.Sleep(eraseEvery) {
-		reply, err := o.call(who, "Accounts.Erasure", &pb.ErasureRequest{})
-		if err != nil {
-			return httpapi.Erased{}, err
-		}
-		if far := reply.(*pb.ErasureResponse); far.Done {
-			return httpapi.Erased{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
-		}
-	}
-	return httpapi.Erased{}, entity.Errorf(entity.Unknown, "the user is signed out, and the server is still deleting their data; its log may say why it takes so long")
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
 )
 
 // A pastErasure is a stopped server that made a backup on another disk, and then erased ann.
@@ -28,7 +28,7 @@ type pastErasure struct {
 func eraseAfterBackup(t *testing.T) pastErasure {
 	t.Helper()
 	backups := t.TempDir()
-	p := pastErasure{setting: "operator.backup_dir=" + backups, backup: filepath.Join(backups, "before"), list: filepath.Join(backups, erasedFile)}
+	p := pastErasure{setting: "operator.backup_dir=" + backups, backup: filepath.Join(backups, "before"), list: filepath.Join(backups, datadir.ErasedFile)}
 	p.served = serve(t, t.TempDir(), p.setting)
 	p.direct(t)
 	must(t, (&BackupCmd{AdminFlags: p.admin(), Name: "before"}).run(io.Discard))
@@ -40,7 +40,7 @@ func eraseAfterBackup(t *testing.T) pastErasure {
 // acceptNewKeys lets a restored server start without the keys of the old one.
 func acceptNewKeys(t *testing.T, data string) {
 	t.Helper()
-	must(t, os.RemoveAll(filepath.Join(data, fingerprintsFolder)))
+	must(t, os.RemoveAll(filepath.Join(data, datadir.Fingerprints)))
 }
 
 func restore(from, to string) error {
@@ -77,9 +77,9 @@ func unmounted(t *testing.T) (dir string, mount func()) {
 // awaitListNotice waits until the console has a notice about the list, or has none.
 func (s *served) awaitListNotice(t *testing.T, want bool) {
 	t.Helper()
-	for began := time.Now(); strings.Contains(fmt.Sprint(s.notices()), erasedFile) != want; time.Sleep(settleEvery) {
+	for began := time.Now(); strings.Contains(fmt.Sprint(s.Notices()), datadir.ErasedFile) != want; time.Sleep(lookEvery) {
 		if time.Since(began) > patience {
-			t.Fatalf("the notices are %v; want one about the list: %t", s.notices(), want)
+			t.Fatalf("the notices are %v; want one about the list: %t", s.Notices(), want)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestAnyDamageToTheListIsFound(t *testing.T) {
 	}
 	for _, text := range damaged {
 		must(t, os.WriteFile(p.list, text, 0o600))
-		if _, err := readErased(p.list); err == nil {
+		if _, err := datadir.ReadErased(p.list); err == nil {
 			t.Fatalf("%q is accepted in place of %q", text, whole)
 		}
 	}
@@ -137,7 +137,7 @@ func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
 	for _, from := range []string{p.backup, p.dir} {
 		backups := t.TempDir()
 		staysErased(t, from, t.TempDir(), "operator.backup_dir="+backups)
-		if got, want := bytesIn(t, filepath.Join(backups, erasedFile)), bytesIn(t, p.list); !bytes.Equal(got, want) {
+		if got, want := bytesIn(t, filepath.Join(backups, datadir.ErasedFile)), bytesIn(t, p.list); !bytes.Equal(got, want) {
 			t.Errorf("the new list is %q, want %q", got, want)
 		}
 	}
@@ -146,15 +146,6 @@ func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
 func TestARestoredServerStartsThoughBackupsCannotBeWritten(t *testing.T) {
 	backups, _ := unmounted(t)
 	staysErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
-}
-
-func TestARestoredServerSaysWhyItWaitsAndGoesOnWaiting(t *testing.T) {
-	var logged strings.Builder
-	looks := 0
-	settle(func() bool { looks++; return looks == 3 }, 0, slog.New(slog.NewTextHandler(&logged, nil)))
-	if looks != 3 || !strings.Contains(logged.String(), "does not start until") {
-		t.Errorf("it has looked %d times and logged %q, want 3 times and a reason", looks, &logged)
-	}
 }
 
 func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
@@ -176,11 +167,11 @@ func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
 	for range 2 {
 		q := &entity.Question{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
 		done := make(chan struct{})
-		s.erased.Answer(q, func() { close(done) })
+		s.Erasures.Answer(q, func() { close(done) })
 		if <-done; q.Outcome().Err != nil {
 			t.Fatal(q.Outcome().Err)
 		}
-		must(t, os.WriteFile(filepath.Join(s.backups, erasedFile), []byte("junk\n"), 0o600))
+		must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), []byte("junk\n"), 0o600))
 	}
 }
 
@@ -197,7 +188,7 @@ func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
 	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
 	h = newTenantServer(t)
-	staysErased(t, filepath.Join(s.backups, "before"), t.TempDir(), h.settings...)
+	staysErased(t, filepath.Join(s.BackupDir, "before"), t.TempDir(), h.settings...)
 	for body := ""; !strings.Contains(body, "the end"); {
 		if body = h.next(t); strings.Contains(body, "canary") {
 			t.Fatalf("the webhook got %s", body)
@@ -218,9 +209,9 @@ func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
 		}
 	}
 	s.spoil(t)
-	must(t, os.MkdirAll(s.backups, 0o700))
-	must(t, os.WriteFile(filepath.Join(s.backups, erasedFile), list, 0o600))
-	if len(serve(t, s.dir).db.Damaged()) == 0 {
+	must(t, os.MkdirAll(s.BackupDir, 0o700))
+	must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), list, 0o600))
+	if len(serve(t, s.dir).DB.Damaged()) == 0 {
 		t.Error("the damage is not reported")
 	}
 }
@@ -229,8 +220,8 @@ func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.direct(t)
 	backups, mount := unmounted(t)
-	must(t, os.RemoveAll(s.backups))
-	must(t, os.Rename(backups, s.backups))
+	must(t, os.RemoveAll(s.BackupDir))
+	must(t, os.Rename(backups, s.BackupDir))
 	done := make(chan error, 1)
 	go func() { done <- (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard) }()
 	s.awaitListNotice(t, true)

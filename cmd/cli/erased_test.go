@@ -16,6 +16,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 
+	"kith/cmd/datadir"
+	"kith/cmd/node"
 	"kith/storage"
 )
 
@@ -82,20 +84,11 @@ func allVersions(t *testing.T, table []byte) (all []byte) {
 func (s *served) purgesAfter(t *testing.T, passed time.Duration) {
 	t.Helper()
 	s.settled()
-	p := s.purger
-	p.mu.Lock()
-	for _, at := range []*int64{&p.began, &p.erased, &p.first} {
-		*at -= int64(passed.Seconds())
-	}
-	began := p.began
-	p.mu.Unlock()
-	for since, done := time.Now(), false; !done; time.Sleep(settleEvery) {
+	purged := s.AgePurge(passed)
+	for since := time.Now(); !purged(); time.Sleep(lookEvery) {
 		if time.Since(since) > patience {
 			t.Fatalf("%v later there is no purge", passed)
 		}
-		p.mu.Lock()
-		done = p.began != began
-		p.mu.Unlock()
 	}
 	s.end(t)
 }
@@ -122,7 +115,7 @@ func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 			s.end(t)
 			s = serve(t, s.dir)
 		}
-		s.purgesAfter(t, purgeAfter)
+		s.purgesAfter(t, node.PurgeAfter)
 		must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
 		if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
 			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
@@ -141,48 +134,8 @@ func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
 	}
 }
 
-func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
-	const began = 1_000_000
-	for _, c := range []struct {
-		what              string
-		took              time.Duration
-		erased, now, want int64 // seconds after the last purge began
-	}{
-		{"nobody was erased", time.Second, -began, 10, 86400},
-		{"the last purge had it", time.Second, -60, 10, 86400},
-		{"the last purge may have been too early", time.Second, -59, 10, 100},
-		{"a small store", time.Second, 5000, 5001, 5060},
-		{"a large store", time.Minute, 100, 200, 6000},
-		{"a very large store", time.Hour, 100, 4000, 86400},
-		{"the clock was ahead", time.Second, -began, -500, -500},
-	} {
-		p := &purger{every: 24 * time.Hour, began: began, took: c.took, erased: began + c.erased, now: func() time.Time { return time.Unix(began+c.now, 0) }}
-		if got := p.due().Unix() - began; got != c.want {
-			t.Errorf("%s: the next purge is after %d s, want %d", c.what, got, c.want)
-		}
-	}
-}
-
-func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
-	s := serve(t, t.TempDir())
-	now := time.Now()
-	p := &purger{db: s.db, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: s.log, began: now.Unix() - 3600, now: func() time.Time { return now }}
-	first := now.Add(purgeAfter).Unix()
-	for range 2 {
-		p.hurry()
-		now = now.Add(45 * time.Second)
-	}
-	if due := p.due().Unix(); due != first {
-		t.Errorf("the purge is %d s late", due-first)
-	}
-	p.began = first // It came too early for the second one.
-	if due := p.due().Unix(); due != first+45 {
-		t.Errorf("the next purge is %d s later, want 45", due-first)
-	}
-}
-
 func (s *served) settled() {
-	for !s.host.Settled() {
+	for !s.Host.Settled() {
 	}
 }
 
@@ -219,7 +172,7 @@ func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
 	if got := again.history(t, id); got[2] != "" || got[3] != "hello ann" {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
-	again.purgesAfter(t, purgeAfter)
+	again.purgesAfter(t, node.PurgeAfter)
 	if left := leftIn(t, data, canaries...); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}
@@ -231,13 +184,13 @@ func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
 	s.confide(t)
 	s.end(t)
 	old := filepath.Join(t.TempDir(), "copy")
-	_, err := storage.Copy(filepath.Join(s.dir, storeFolder), old, nil)
+	_, err := storage.Copy(filepath.Join(s.dir, datadir.Store), old, nil)
 	must(t, err)
 	s = serve(t, s.dir)
 	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
 	s.end(t)
-	must(t, os.RemoveAll(filepath.Join(s.dir, storeFolder)))
-	must(t, os.Rename(old, filepath.Join(s.dir, storeFolder)))
+	must(t, os.RemoveAll(filepath.Join(s.dir, datadir.Store)))
+	must(t, os.Rename(old, filepath.Join(s.dir, datadir.Store)))
 	if card := serve(t, s.dir).cards(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("with the copy bob sees %s", card)
 	}

@@ -22,6 +22,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
+	"kith/cmd/node"
 	"kith/gateway/client"
 )
 
@@ -30,7 +32,7 @@ func (s *served) store(t testing.TB, user, name, content string) string {
 	t.Helper()
 	token, err := s.townToken(user)
 	must(t, err)
-	ref, err := client.Upload(t.Context(), s.httpURL(), token, name, int64(len(content)), strings.NewReader(content))
+	ref, err := client.Upload(t.Context(), s.HTTPURL(), token, name, int64(len(content)), strings.NewReader(content))
 	must(t, err)
 	return ref
 }
@@ -40,7 +42,7 @@ func (s *served) stored(t testing.TB, user, place string) (string, error) {
 	t.Helper()
 	token, err := s.townToken(user)
 	must(t, err)
-	body, err := client.Fetch(t.Context(), s.httpURL(), token, place)
+	body, err := client.Fetch(t.Context(), s.HTTPURL(), token, place)
 	if err != nil {
 		return "", err
 	}
@@ -75,7 +77,7 @@ func blank(t testing.TB, width int) string {
 // objectFiles returns the paths of the objects in a folder for files, by their content.
 func objectFiles(t testing.TB, dir string) map[string]string {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(dir, objectsFolder, "*", "*", "*"))
+	paths, err := filepath.Glob(filepath.Join(dir, datadir.Objects, "*", "*", "*"))
 	must(t, err)
 	all := map[string]string{}
 	for _, path := range paths {
@@ -180,7 +182,7 @@ func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
 	s.do(t, "ann", "Files.Open", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, ab, once), nothing)
 	s.do(t, "bob", "Files.Delete", fmt.Sprintf(`{"ref":%q}`, s.document(t, "bob", ab, "deleted")), nothing)
 	s.document(t, "bob", ab, "lost")
-	must(t, os.Remove(objectFiles(t, s.config.filesDir())["lost"]))
+	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
 	s.settled()
 
 	all := s.copyOf(t, "ann")
@@ -211,7 +213,7 @@ func TestACopyHasNoFileOfOthersThatWaitsForTheScanner(t *testing.T) {
 func TestACopyFailsWhileTheStoreOfFilesIsDown(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.document(t, "bob", s.direct(t), "letter")
-	must(t, os.RemoveAll(filepath.Join(s.config.filesDir(), objectsFolder)))
+	must(t, os.RemoveAll(filepath.Join(s.Config.FilesDir(), datadir.Objects)))
 	for _, user := range []string{"ann", "bob"} {
 		if err := (&ExportCmd{AdminFlags: s.admin(), User: user, Path: filepath.Join(t.TempDir(), "copy.zip")}).run(io.Discard); err == nil {
 			t.Errorf("%s gets a copy that looks whole", user)
@@ -242,15 +244,17 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 		s := serve(t, t.TempDir())
 		s.store(t, "ann", "large", strings.Repeat("x", size))
 		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := operator{s.node}.person("demo", "ann")
+		who, err := (node.Operator{s.Node}).Person("demo", "ann")
 		must(t, err)
 		var signedOut error
 		to := &dawdler{midway: map[string]func(){
 			"stop":     func() { s.do(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{}) },
 			"sign-out": func() { signedOut = io.ErrClosedPipe },
-			"erasure":  func() { must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard)) },
+			"erasure": func() {
+				must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+			},
 		}[what]}
-		if err := (exporter{s.node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
+		if err := (node.Exporter{s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
 			t.Errorf("%s: %v after %d of %d bytes, want an error soon after the first megabyte", what, err, to.bytes, size)
 		}
 	}
@@ -261,9 +265,9 @@ func TestACopyForASuspendedPersonHasTheFiles(t *testing.T) {
 	ab := s.direct(t)
 	s.document(t, "ann", ab, "own")
 	s.document(t, "bob", ab, "other")
-	ann, err := operator{s.node}.person("demo", "ann")
+	ann, err := (node.Operator{s.Node}).Person("demo", "ann")
 	must(t, err)
-	_, err = s.callOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
+	_, err = s.CallOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
 	must(t, err)
 	s.settled()
 	if all := s.copyOf(t, "ann"); namesIn(all, "files/yours/") != "own" || namesIn(all, "files/received/") != "other" {

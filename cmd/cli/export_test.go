@@ -14,15 +14,16 @@ import (
 	"testing"
 
 	"kith/actors/entity"
+	"kith/cmd/node"
 )
 
 // download returns what GET /v1/export answers a user.
 func (s *served) download(t *testing.T, user string) (status int, body []byte) {
 	t.Helper()
-	flags := s.as(user, s.httpURL())
+	flags := s.as(user, s.HTTPURL())
 	token, err := flags.token()
 	must(t, err)
-	r, err := http.NewRequest(http.MethodGet, s.httpURL()+"/v1/export", nil)
+	r, err := http.NewRequest(http.MethodGet, s.HTTPURL()+"/v1/export", nil)
 	must(t, err)
 	r.Header.Set("Authorization", "Bearer "+token)
 	resp, err := http.DefaultClient.Do(r)
@@ -70,7 +71,7 @@ func TestPeopleDownloadTheirData(t *testing.T) {
 func TestAnOperatorExportsAPerson(t *testing.T) {
 	s := serve(t, t.TempDir())
 	var log bytes.Buffer
-	s.log = slog.New(slog.NewTextHandler(&log, nil))
+	s.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s.say(t, "bob", s.direct(t), "a secret of two")
 	path := filepath.Join(t.TempDir(), "ann.zip")
 	command := ExportCmd{AdminFlags: s.admin(), User: "ann", Path: path, Language: "ru"}
@@ -113,7 +114,7 @@ func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
 	must(t, (&ExportCmd{AdminFlags: s.admin(), User: "ann", Path: filepath.Join(t.TempDir(), "ann.zip"), Silent: true}).run(&out))
 	must(t, (&MarkCmd{AdminFlags: s.admin(), User: "ann", Mark: "scam", Reason: "reports"}).run(&out))
 	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
-	all, err := s.host.Inspections(10)
+	all, err := s.Host.Inspections(10)
 	if must(t, err); len(all) != 3 || all[0].Operator == "" || all[0].About == "" {
 		t.Errorf("recorded: %v, want all three, with the operator and the person", all)
 	}
@@ -123,9 +124,11 @@ func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
 func TestAnErasureEndsDownloads(t *testing.T) {
 	for name, export := range map[string]func(*served, io.Writer, entity.Caller) error{
 		"the person": func(s *served, to io.Writer, who entity.Caller) error {
-			return exporter{s.node}.Export(to, who, "en", func() error { return nil })
+			return (node.Exporter{s.Node}).Export(to, who, "en", func() error { return nil })
 		},
-		"the operator": func(s *served, to io.Writer, who entity.Caller) error { return operator{s.node}.Export(to, who, "en") },
+		"the operator": func(s *served, to io.Writer, who entity.Caller) error {
+			return (node.Operator{s.Node}).Export(to, who, "en")
+		},
 	} {
 		s := serve(t, t.TempDir())
 		for i := range 30 { // So many that the file begins before the last one is read.
@@ -136,7 +139,7 @@ func TestAnErasureEndsDownloads(t *testing.T) {
 			s.say(t, "ann", group.ID, "hello")
 		}
 		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := operator{s.node}.person("demo", "ann")
+		who, err := (node.Operator{s.Node}).Person("demo", "ann")
 		must(t, err)
 		r, w := io.Pipe()
 		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/settings"
 	"kith/gateway/client"
 	"kith/gateway/wire"
 	"kith/loadtest/irc"
@@ -20,7 +21,7 @@ import (
 // FeedCmd replays a chat log as a group, with a connection for each person, and compares the
 // history with the file.
 type FeedCmd struct {
-	ConfigFlags
+	settings.Flags
 
 	Log    string `arg:"" type:"existingfile" help:"Log of an IRC channel, with lines such as \"[11:22] <nick> text\" and \"=== nick [host] has joined #channel\"."`
 	URL    string `name:"url" placeholder:"URL" help:"WebSocket address of the server. Default: from the configuration."`
@@ -38,12 +39,12 @@ func (FeedCmd) Help() string {
 
 // Run feeds the log to the server.
 func (c *FeedCmd) Run() error {
-	config, err := Load(c.ConfigFlags, os.Environ())
+	config, err := settings.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
 	if c.URL == "" {
-		c.URL = config.urlOf("ws", onThisMachine(config.Listen.WS)) + wire.SocketPath
+		c.URL = config.URLOf("ws", settings.OnThisMachine(config.Listen.WS)) + wire.SocketPath
 	}
 	file, err := os.Open(c.Log)
 	if err != nil {
@@ -80,7 +81,7 @@ var errEnough = errors.New("enough")
 // A feed is one replay.
 type feed struct {
 	cmd    *FeedCmd
-	config Config
+	config settings.Config
 	out    io.Writer
 	run    string // makes request ids of this run unlike those of another
 

@@ -1,153 +1,86 @@
 package cli
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
+	"io"
+	"net/http"
 	"os"
-	"path/filepath"
+	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/host"
-	"kith/actors/pb"
-	"kith/gateway/assist"
 	"kith/gateway/files"
-	"kith/gateway/outbound"
-	"kith/gateway/push"
-	"kith/gateway/socket"
-	"kith/storage/objects"
+	"kith/gateway/httpapi"
 )
 
-const (
-	// filesFolder, in the data folder, has objectsFolder and uploadsFolder.
-	filesFolder   = "files"
-	objectsFolder = "objects"
-	uploadsFolder = "uploads"
-)
-
-// filesDir returns the folder for files.
-func (c Config) filesDir() string { return cmp.Or(c.Files.Dir, filepath.Join(c.DataDir, filesFolder)) }
-
-// objects returns the store with the bytes of files.
-func (c Config) objects() (objects.Store, error) {
-	if c.Files.S3.Set() {
-		return objects.S3(c.Files.S3)
-	}
-	return objects.Folder(filepath.Join(c.filesDir(), objectsFolder))
+// FilesCmd has the operator's commands for files.
+type FilesCmd struct {
+	Check FilesCheckCmd `cmd:"" help:"Compare the folder or the bucket for files with what a running server expects there."`
 }
 
-// requireNoStrayObjects returns an error if a folder that is not used has objects: nobody could fetch
-// them, and no erasure would delete them.
-func (c Config) requireNoStrayObjects() error {
-	used := filepath.Join(c.filesDir(), objectsFolder)
-	for _, dir := range []string{used, filepath.Join(c.DataDir, filesFolder, objectsFolder)} {
-		if stray := c.Files.S3.Set() || !sameFolder(dir, used); stray && hasAnyFile(dir) {
-			return fmt.Errorf("%s has files of people, but files.dir or files.s3 names another place; move them there, as docs/operating.md says", dir)
-		}
+// FilesCheckCmd finds objects that are missing, and those that nothing needs.
+type FilesCheckCmd struct {
+	AdminFlags
+
+	Delete bool `help:"Delete the objects that no row names."`
+	JSON   bool `name:"json" help:"Print the result as one line of JSON."`
+}
+
+// Help is what `kith files check --help` says below its first line.
+func (FilesCheckCmd) Help() string {
+	return `Examples:
+
+  kith files check
+  kith files check --delete
+  kith files check --json | jq .missing.names
+
+Only root and the user who runs the server can do this. The server keeps running. An object has the bytes of a file.
+The command lists all objects and compares their sizes; it does not read them. Missing and truncated ones can be
+copied back from a backup. Objects that no row names are left by a restore, or by a deletion that became a dead letter;
+no erasure finds them. Those that were stored in the last hour and since the server started are ignored.
+
+Do not use --delete if another server uses the same folder, or the same bucket and prefix, such as the one whose
+backup you are trying out: its newer files would be deleted. The exit code is 1 if problems remain.`
+}
+
+// Run checks.
+func (c *FilesCheckCmd) Run() error { return c.run(os.Stdout) }
+
+func (c *FilesCheckCmd) run(out io.Writer) error {
+	var done files.Checked
+	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete}, &done)
+	switch {
+	case err != nil:
+	case c.JSON:
+		err = printJSON(out, done)
+	default:
+		_, err = io.WriteString(out, checkedText(done))
+	}
+	switch {
+	case err != nil:
+		return err
+	case done.Missing.Objects+done.Truncated.Objects > 0:
+		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket")
+	case done.Unnamed.Objects > done.Deleted:
+		return errors.New("some objects belong to no file; kith files check --delete deletes them")
 	}
 	return nil
 }
 
-func sameFolder(a, b string) bool {
-	one, errA := os.Stat(a)
-	other, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(one, other)
-}
-
-func hasAnyFile(dir string) (has bool) {
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error { // Usually there is no such folder.
-		if has = err == nil && !e.IsDir(); has {
-			return fs.SkipAll
+func checkedText(done files.Checked) string {
+	var text strings.Builder
+	list := func(what string, f files.Finding) {
+		for _, name := range f.Names {
+			fmt.Fprintln(&text, name, what)
 		}
-		return nil
-	})
-	return has
-}
-
-// maxTransfers leaves half of the connections for HTTP to calls. With S3 it is no more than can read at
-// once, so that the depot shares these places fairly.
-func (c Config) maxTransfers() int {
-	most := max(1, min(c.Files.MaxTransfers, c.HTTP.MaxConns/2))
-	if c.Files.S3.Set() {
-		return min(most, objects.MaxS3Readers)
-	}
-	return most
-}
-
-// depotFiles returns how many file descriptors the depot may need.
-func (c Config) depotFiles() (n int) {
-	for _, t := range c.Tenants {
-		if t.Scanner.URL != "" {
-			n += files.MaxScans
+		if more := f.Objects - int64(len(f.Names)); more > 0 {
+			fmt.Fprintf(&text, "and %d more\n", more)
 		}
 	}
-	if c.Files.S3.Set() {
-		n += objects.MaxS3Connections
-	}
-	return n + files.Descriptors(c.maxTransfers())
-}
-
-// openDepot creates the part that moves the bytes of files.
-func (n *node) openDepot(registry *entity.Registry) error {
-	store, err := n.config.objects()
-	if err = errors.Join(err, n.config.requireNoStrayObjects()); err != nil {
-		return fmt.Errorf("the store of files: %w", err)
-	}
-	scanners := map[string]files.Scanner{}
-	for name, t := range n.config.Tenants {
-		if t.Scanner.URL != "" {
-			scanners[name] = t.Scanner
-		}
-	}
-	n.depot, err = files.New(files.Deps{
-		Registry: registry, Store: store, Dir: filepath.Join(n.config.filesDir(), uploadsFolder), MaxTransfers: n.config.maxTransfers(),
-		KeepFree:    2 * uint64(n.config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
-		MemoryBytes: n.config.Files.MemoryBytes, Scanners: scanners, Post: n.outbound.Post, Log: n.log, Metrics: n.metrics,
-	})
-	return err
-}
-
-// A backend runs the calls of clients, and shows the depot the uploads that they begin without it.
-type backend struct {
-	*host.Host
-	depot *files.Depot
-}
-
-// Submit implements session.Backend and httpapi.Submitter.
-func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
-	req, begins := c.Req.(*pb.BeginFileRequest)
-	if !begins {
-		b.Host.Submit(c, done)
-		return
-	}
-	b.Host.Submit(c, func(r entity.Result) {
-		var err error
-		if r.Err != nil {
-			err = r.Err
-		}
-		b.depot.Begun(req, err)
-		done(r)
-	})
-}
-
-// followers returns all followers of the journal, by name.
-func (n *node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{outbound.Follower: n.outbound, push.Follower: n.push, assist.Follower: n.assist}
-	for name, f := range n.depot.Followers() {
-		all[name] = f
-	}
-	return all
-}
-
-// scannerLink returns the address at which a scanner can fetch a file.
-func (n *node) scannerLink(owner entity.Caller, ref string) string {
-	select {
-	case <-n.socket.Started(): // The port may be known only then.
-	case <-n.draining:
-		return ""
-	}
-	listens := n.config
-	listens.Listen.HTTP = n.socket.Addr(socket.HTTP).String()
-	return listens.pageURL() + n.door.ScannerLink(owner, ref)
+	list("is missing", done.Missing)
+	list("has the wrong size", done.Truncated)
+	list("is named by no row", done.Unnamed)
+	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
+		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)
+	return text.String()
 }

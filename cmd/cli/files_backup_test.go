@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/cmd/datadir"
 	"kith/gateway/files"
 	"kith/storage/objects"
 	"kith/storage/objects/objectstest"
@@ -26,7 +27,7 @@ func (s *served) backUp(t *testing.T, name string) (dir, said string) {
 	t.Helper()
 	var out bytes.Buffer
 	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: name}).run(&out))
-	return filepath.Join(s.backups, name), out.String()
+	return filepath.Join(s.BackupDir, name), out.String()
 }
 
 // checkFiles runs kith files check.
@@ -43,7 +44,7 @@ func (s *served) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Checke
 // awaitObjects waits until a folder for files has exactly these contents.
 func awaitObjects(t *testing.T, dir string, want ...string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(settleEvery) {
+	for began := time.Now(); ; time.Sleep(lookEvery) {
 		got := slices.Sorted(maps.Keys(objectFiles(t, dir)))
 		if slices.Equal(got, want) {
 			return
@@ -64,7 +65,7 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 	}
 	original, err := os.Stat(objectFiles(t, old)["letter"])
 	must(t, err)
-	if linked, err := os.Stat(objectFiles(t, filepath.Join(backup, filesFolder))["letter"]); err != nil || !os.SameFile(original, linked) {
+	if linked, err := os.Stat(objectFiles(t, filepath.Join(backup, datadir.Files))["letter"]); err != nil || !os.SameFile(original, linked) {
 		t.Errorf("the object in the backup is no link: %v", err)
 	}
 	s.end(t)
@@ -73,7 +74,7 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 		{Src: backup, Salvage: true}, {Src: backup, FilesDir: t.TempDir()}, {Src: s.dir, FilesFrom: old}, {Src: backup}, {Src: "the last one"},
 	} {
 		if c.Dest = s.withKeys(t); c.Src == "the last one" {
-			c.Src = filepath.Join(restored, storeFolder)
+			c.Src = filepath.Join(restored, datadir.Store)
 		}
 		must(t, c.run(io.Discard, io.Discard))
 		again := serve(t, c.Dest, "files.dir="+c.FilesDir)
@@ -84,7 +85,7 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 		restored = c.Dest
 	}
 	// In place, as the help says: only the store is moved out.
-	must(t, os.RemoveAll(filepath.Join(restored, storeFolder)))
+	must(t, os.RemoveAll(filepath.Join(restored, datadir.Store)))
 	var hints bytes.Buffer
 	must(t, (&RestoreCmd{Src: backup, Dest: restored}).run(io.Discard, &hints))
 	if !strings.Contains(hints.String(), "kith files check") {
@@ -138,11 +139,11 @@ func TestTheFilesOfAnErasedPersonAreDeletedAfterARestore(t *testing.T) {
 	s.document(t, "bob", ab, "of bob")
 	backup, _ := s.backUp(t, "before")
 	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	awaitObjects(t, s.config.filesDir(), "of bob")
+	awaitObjects(t, s.Config.FilesDir(), "of bob")
 	data := s.withKeys(t)
 	must(t, restore(backup, data))
-	awaitObjects(t, filepath.Join(data, filesFolder), "of ann", "of bob", "unsent, of ann")
-	awaitObjects(t, serve(t, data).config.filesDir(), "of bob")
+	awaitObjects(t, filepath.Join(data, datadir.Files), "of ann", "of bob", "unsent, of ann")
+	awaitObjects(t, serve(t, data).Config.FilesDir(), "of bob")
 }
 
 func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
@@ -150,10 +151,10 @@ func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
 	s.store(t, "ann", "a", "kept")
 	s.store(t, "ann", "b", "lost")
 	s.settled()
-	must(t, os.Remove(objectFiles(t, s.config.filesDir())["lost"]))
+	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
 	s.stray(t, strings.Repeat("0", 32), "stray", 0)
 	backup, said := s.backUp(t, "now")
-	if awaitObjects(t, filepath.Join(backup, filesFolder), "kept"); !strings.Contains(said, "has lost 1 more") {
+	if awaitObjects(t, filepath.Join(backup, datadir.Files), "kept"); !strings.Contains(said, "has lost 1 more") {
 		t.Errorf("kith backup printed %s", said)
 	}
 }
@@ -176,7 +177,7 @@ func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
 		}, "problems: 1"},
 	} {
 		backup, _ := s.backUp(t, name)
-		dir := filepath.Join(backup, filesFolder)
+		dir := filepath.Join(backup, datadir.Files)
 		must(t, c.harm(dir, objectFiles(t, dir)["harmed"]))
 		var out bytes.Buffer
 		if err := (&VerifyCmd{Dir: backup, Most: 9}).run(&out, io.Discard); (err == nil) != (name == "whole") || !strings.Contains(out.String(), c.want) {
@@ -192,8 +193,8 @@ func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
 	if err := (&VerifyCmd{Dir: s.dir}).run(&out, io.Discard); err != nil || !strings.Contains(out.String(), "were not checked") {
 		t.Errorf("with the files in another place, verify says %q and %v", &out, err)
 	}
-	must(t, os.Remove(objectFiles(t, s.config.filesDir())["harmed"]))
-	if err := (&RestoreCmd{Src: s.dir, Dest: s.withKeys(t), FilesFrom: s.config.filesDir()}).run(io.Discard, io.Discard); err == nil {
+	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["harmed"]))
+	if err := (&RestoreCmd{Src: s.dir, Dest: s.withKeys(t), FilesFrom: s.Config.FilesDir()}).run(io.Discard, io.Discard); err == nil {
 		t.Error("a restore with --files-from does not notice a lost file")
 	}
 }
@@ -201,12 +202,12 @@ func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
 // stray puts an object of some age into the store, past the rows.
 func (s *served) stray(t *testing.T, object, content string, age time.Duration) {
 	t.Helper()
-	store, err := objects.Folder(filepath.Join(s.config.filesDir(), objectsFolder))
+	store, err := objects.Folder(filepath.Join(s.Config.FilesDir(), datadir.Objects))
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "stray")
 	must(t, os.WriteFile(path, []byte(content), 0o600))
 	must(t, store.Put(t.Context(), files.Name(1, object), path))
-	must(t, os.Chtimes(objectFiles(t, s.config.filesDir())[content], time.Time{}, time.Now().Add(-age)))
+	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())[content], time.Time{}, time.Now().Add(-age)))
 }
 
 func TestWithS3ABackupHasNoObjectsAndACheckFindsWhatHasChangedSince(t *testing.T) {
@@ -216,7 +217,7 @@ func TestWithS3ABackupHasNoObjectsAndACheckFindsWhatHasChangedSince(t *testing.T
 	s := serve(t, filepath.Join(t.TempDir(), "data"), settings...)
 	ref := s.store(t, "ann", "a", "before")
 	backup, said := s.backUp(t, "now")
-	if _, err := os.Stat(filepath.Join(backup, filesFolder)); err == nil || !strings.Contains(said, "they are in S3") {
+	if _, err := os.Stat(filepath.Join(backup, datadir.Files)); err == nil || !strings.Contains(said, "they are in S3") {
 		t.Errorf("the backup has files: %t; kith backup printed %s", err == nil, said)
 	}
 	s.store(t, "ann", "b", "afterwards")

@@ -15,6 +15,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
+	"kith/cmd/node"
 	"kith/gateway/client"
 )
 
@@ -52,7 +54,7 @@ func stock(b *testing.B, files int) *stocked {
 		var original string
 		for i := range files {
 			object, content := fmt.Sprintf("%03x%029x", i*4096/files, rand.Uint64()), fmt.Sprintf("%016x%024x", rand.Uint64(), rand.Uint64())
-			path := filepath.Join(s.config.filesDir(), objectsFolder, "1", object[:3], object)
+			path := filepath.Join(s.Config.FilesDir(), datadir.Objects, "1", object[:3], object)
 			must(b, os.MkdirAll(filepath.Dir(path), 0o700))
 			if i%linksOfAFile == 0 {
 				original = path
@@ -106,7 +108,7 @@ func (s *stocked) round(b *testing.B, n int) {
 // BenchmarkAMillionFiles compares the CPU time for files of 64 KiB in a server that has a thousand, and in one that
 // has a million, in turns. Then it checks and backs up the million. It takes minutes; use -benchtime 30x -timeout 1h.
 func BenchmarkAMillionFiles(b *testing.B) {
-	tuneMemory(os.Getenv, os.DirFS("/"))
+	node.TuneMemory(os.Getenv, os.DirFS("/"))
 	const million = 1_000_000
 	few, many := stock(b, 1000), stock(b, million)
 	runtime.LockOSThread()
@@ -175,9 +177,9 @@ func BenchmarkLargeFiles(b *testing.B) {
 			var all sync.WaitGroup
 			for i := range atOnce {
 				all.Go(func() {
-					ref, err := client.Upload(b.Context(), s.httpURL(), token, "large", size, io.LimitReader(rand.NewChaCha8([32]byte{byte(i)}), size))
+					ref, err := client.Upload(b.Context(), s.HTTPURL(), token, "large", size, io.LimitReader(rand.NewChaCha8([32]byte{byte(i)}), size))
 					must(b, err)
-					body, err := client.Fetch(b.Context(), s.httpURL(), token, ref)
+					body, err := client.Fetch(b.Context(), s.HTTPURL(), token, ref)
 					must(b, err)
 					defer body.Close()
 					_, err = io.CopyN(io.Discard, body, size)

@@ -13,6 +13,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/cmd/datadir"
+	"kith/cmd/node"
 	"kith/gateway/monitor"
 	"kith/storage"
 )
@@ -26,14 +28,14 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 		t.Errorf("in the beginning: %+v, %v", done, err)
 	}
 	s.settled()
-	if report, err := s.console.Monitor.Report(""); err != nil || report.Now[monitor.FileBytes] != 20 {
+	if report, err := s.Console.Monitor.Report(""); err != nil || report.Now[monitor.FileBytes] != 20 {
 		t.Errorf("the console says %v, want 20 bytes of files: %v", report.Now, err)
 	}
 	var begun struct{ Ref string }
 	s.do(t, "ann", "Files.Begin", `{"bytes":100}`, &begun)
-	ann, err := operator{s.node}.person("demo", "ann")
+	ann, err := (node.Operator{s.Node}).Person("demo", "ann")
 	must(t, err)
-	upload, err := s.node.call(ann, "Files.Upload", &pb.UploadRequest{Ref: begun.Ref})
+	upload, err := s.CallAs(ann, "Files.Upload", &pb.UploadRequest{Ref: begun.Ref})
 	must(t, err)
 	s.stray(t, upload.(*pb.UploadResponse).Object, "being finished", 2*time.Hour)
 	s.stray(t, strings.Repeat("1", 32), "old", 2*time.Hour)
@@ -44,9 +46,9 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 	if done, err := s.checkFiles(t, true); err != nil || done.Deleted != 1 {
 		t.Errorf("with --delete: %+v, %v", done, err)
 	}
-	awaitObjects(t, s.config.filesDir(), "being finished", "fine", "missing", "truncated", "young")
+	awaitObjects(t, s.Config.FilesDir(), "being finished", "fine", "missing", "truncated", "young")
 
-	paths := objectFiles(t, s.config.filesDir())
+	paths := objectFiles(t, s.Config.FilesDir())
 	must(t, os.Remove(paths["missing"]))
 	must(t, os.Truncate(paths["truncated"], 2))
 	var out bytes.Buffer
@@ -66,13 +68,13 @@ func TestACheckRightAfterARestoreFindsTheLatestUploads(t *testing.T) {
 	backup, _ := s.backUp(t, "now")
 	s.store(t, "ann", "b", "late")
 	s.end(t)
-	must(t, os.RemoveAll(filepath.Join(s.dir, storeFolder)))
+	must(t, os.RemoveAll(filepath.Join(s.dir, datadir.Store)))
 	must(t, restore(backup, s.dir))
 	s = serve(t, s.dir)
 	if done, err := s.checkFiles(t, true); err != nil || done.Deleted != 1 || done.Young != 0 {
 		t.Fatalf("the check has found %+v, want one deletion: %v", done, err)
 	}
-	awaitObjects(t, s.config.filesDir(), "early")
+	awaitObjects(t, s.Config.FilesDir(), "early")
 }
 
 // rowOf returns the beginning of the keys of a table with a number from 0x80 on.
@@ -86,7 +88,7 @@ const ownFileTable, shelvedTable = 0x120, 0x125
 // commitTo changes the rows of a stopped server.
 func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write))) {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, storeFolder), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	change(func(writes ...entity.Write) { must(t, db.Commit(writes)) })
 	must(t, db.Close())
@@ -98,7 +100,7 @@ func TestACheckKeepsNeededObjectsThatNoShelfHas(t *testing.T) {
 	ref := s.store(t, "ann", "letter", "without a shelf")
 	s.settled()
 	s.end(t)
-	must(t, os.Chtimes(objectFiles(t, s.config.filesDir())["without a shelf"], time.Time{}, time.Now().Add(-2*time.Hour)))
+	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["without a shelf"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)
 	s.stray(t, object, "on its way", 2*time.Hour)
 	request, err := (&pb.ShelveRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))}).MarshalVT()

@@ -7,12 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"kith/cmd/datadir"
 	"kith/gateway/auth"
 )
 
 func TestABackupIsRestoredInPlace(t *testing.T) {
 	p := eraseAfterBackup(t)
-	must(t, os.RemoveAll(filepath.Join(p.dir, storeFolder)))
+	must(t, os.RemoveAll(filepath.Join(p.dir, datadir.Store)))
 	must(t, os.Mkdir(filepath.Join(p.dir, "certificates"), 0o700))
 	must(t, os.WriteFile(filepath.Join(p.dir, ".new-17"), nil, 0o600)) // A power cut has left it.
 	staysErased(t, p.backup, p.dir)
@@ -24,7 +25,7 @@ func TestABackupIsRestoredInPlace(t *testing.T) {
 func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
 	dir := t.TempDir()
 	serve(t, dir).end(t)
-	must(t, os.RemoveAll(filepath.Join(dir, storeFolder)))
+	must(t, os.RemoveAll(filepath.Join(dir, datadir.Store)))
 	if _, err := tryToServe(t, dir); err == nil || !strings.Contains(err.Error(), "kith restore") {
 		t.Errorf("the start: %v, want a refusal that says what to do", err)
 	}
@@ -37,7 +38,7 @@ func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
 			key, fingerprint := auth.OwnKeyPath(s.dir, "demo"), filepath.Join(s.dir, "fingerprints", "demo")
 			must(t, os.Remove(key))
 			must(t, replace(key))
-			if s.reload(); !s.reloadFailed.Load() {
+			if s.Reload(); !s.ReloadFailed.Load() {
 				t.Error("a reload has accepted it")
 			}
 			s.end(t)
@@ -52,13 +53,13 @@ func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
 
 func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
 	p := eraseAfterBackup(t)
-	must(t, os.WriteFile(filepath.Join(p.dir, "restored.txt"), fmt.Appendln(nil, p.db.Incarnation(), 17), 0o600))
+	must(t, os.WriteFile(filepath.Join(p.dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
 	s := serve(t, p.dir)
-	if s.end(t); s.host.Restored != 17 {
-		t.Errorf("after a restart it is %d, want 17", s.host.Restored)
+	if s.end(t); s.Host.Restored != 17 {
+		t.Errorf("after a restart it is %d, want 17", s.Host.Restored)
 	}
-	must(t, os.RemoveAll(filepath.Join(p.dir, storeFolder)))
-	if got := staysErased(t, p.backup, p.dir).host.Restored; got <= 17 {
+	must(t, os.RemoveAll(filepath.Join(p.dir, datadir.Store)))
+	if got := staysErased(t, p.backup, p.dir).Host.Restored; got <= 17 {
 		t.Errorf("after a restore it is %d, want now", got)
 	}
 }

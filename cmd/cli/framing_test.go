@@ -72,9 +72,9 @@ func TestNoListenerReadsAHiddenRequest(t *testing.T) {
 		name, addr, request string
 		want                int // the status of the ordinary request
 	}{
-		{"HTTP", n.socket.Addr(socket.HTTP).String(), "GET / HTTP/1.1\r\nHost: x" + end, http.StatusOK},
-		{"internal", n.ops.Addr().String(), "GET /healthz HTTP/1.1\r\nHost: x" + end, http.StatusOK},
-		{"WebSocket", n.socket.Addr(socket.WebSocket).String(), "GET /connection/websocket HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" +
+		{"HTTP", n.Socket.Addr(socket.HTTP).String(), "GET / HTTP/1.1\r\nHost: x" + end, http.StatusOK},
+		{"internal", n.InternalPort.Addr().String(), "GET /healthz HTTP/1.1\r\nHost: x" + end, http.StatusOK},
+		{"WebSocket", n.Socket.Addr(socket.WebSocket).String(), "GET /connection/websocket HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" +
 			"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==" + end, http.StatusSwitchingProtocols},
 	}
 	for _, l := range listeners {

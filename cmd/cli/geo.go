@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 
+	"kith/cmd/settings"
 	"kith/geo"
 )
 
@@ -55,7 +56,7 @@ func (c *GeoAreasCmd) run(out io.Writer) error {
 	var areas *geo.Map
 	if !c.Check {
 		areas = census.Divide(geo.World())
-	} else if areas, err = readAreas(c.Map); err != nil {
+	} else if areas, err = settings.ReadAreas(c.Map); err != nil {
 		return err
 	}
 	survey, err := census.Survey(areas)
@@ -96,16 +97,4 @@ func (c *GeoAreasCmd) read() (*geo.Census, error) {
 		err = fmt.Errorf("%w; if each line is a town, add --towns, and if it is a larger square, --square", err)
 	}
 	return census, err
-}
-
-// readAreas returns the map in a file, or without a file the one that is built in.
-func readAreas(file string) (*geo.Map, error) {
-	if file == "" {
-		return geo.World(), nil
-	}
-	b, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	return geo.ParseMap(b)
 }

@@ -11,11 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/auth"
+	"kith/cmd/settings"
 	"kith/gateway/httpapi"
-	"kith/gateway/limit"
 )
 
 // KeyCmd manages server keys.
@@ -113,7 +110,7 @@ func (c *KeyRevokeCmd) Run() error {
 }
 
 func (f *KeyFlags) run(out io.Writer, req httpapi.KeysRequest, span string) error {
-	life, ok := toDuration(span)
+	life, ok := settings.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
 		return usage(span + " is not a time such as 30m, 24h or 90d")
 	}
@@ -131,64 +128,4 @@ func (f *KeyFlags) run(out io.Writer, req httpapi.KeysRequest, span string) erro
 	return printTable(out, all.Keys, "there are no server keys", "NAME\tSCOPES\tFROM\tCREATED\tUNTIL", func(k httpapi.Key) []string {
 		return []string{k.Name, strings.Join(k.Scopes, ","), cmp.Or(strings.Join(k.From, ","), "anywhere"), localTime(k.Created, ""), localTime(k.Until, "-")}
 	})
-}
-
-// Keys implements httpapi.Admin.
-func (o operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
-	name, err := o.config.tenantNamed(req.Tenant)
-	if err != nil {
-		return all, entity.Errorf(entity.Invalid, "%s", err)
-	}
-	tenant, _ := o.host.Tenant(name)
-	keys, server := entity.Office(tenant), entity.Caller{Tenant: tenant}
-	if req.Create != "" {
-		var key *pb.ServerKey
-		if key, err = o.describeKey(req); err == nil {
-			all.Key, key.Hash = auth.NewServerKey(name)
-			_, err = o.callOn(keys, server, "Keys.Create", &pb.CreateKeyRequest{Key: key})
-		}
-	} else if req.Revoke != "" {
-		_, err = o.callOn(keys, server, "Keys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
-	}
-	if err != nil {
-		return httpapi.Keys{}, err
-	}
-	list, err := o.callOn(keys, server, "Keys.List", &pb.ListKeysRequest{})
-	if err != nil {
-		return httpapi.Keys{}, err
-	}
-	all.Keys = []httpapi.Key{}
-	for _, k := range list.(*pb.ListKeysResponse).Keys {
-		all.Keys = append(all.Keys, shownKey(k))
-	}
-	return all, nil
-}
-
-func (o operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
-	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
-	if _, err := limit.ParseProxies(req.From); err != nil {
-		return nil, entity.Errorf(entity.Invalid, "%s", err)
-	}
-	for _, name := range req.Scopes {
-		scope := pb.Op_Scope(pb.Op_Scope_value[strings.ToUpper(name)])
-		if scope == pb.Op_SCOPE_UNSPECIFIED {
-			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, sign_in, system or moderate", name)
-		}
-		key.Scopes = append(key.Scopes, scope)
-	}
-	if req.Seconds != 0 {
-		key.Until = o.host.Now().Add(time.Duration(req.Seconds) * time.Second).UnixMilli()
-	}
-	return key, nil
-}
-
-func shownKey(k *pb.ServerKey) httpapi.Key {
-	shown := httpapi.Key{Name: k.Name, From: k.Networks, Created: time.UnixMilli(k.CreatedAt).UTC()}
-	if k.Until != 0 {
-		shown.Until = time.UnixMilli(k.Until).UTC()
-	}
-	for _, scope := range k.Scopes {
-		shown.Scopes = append(shown.Scopes, httpapi.ScopeName(scope))
-	}
-	return shown
 }

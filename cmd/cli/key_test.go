@@ -30,7 +30,7 @@ type answer struct {
 // request calls a method. fields are names and values of header fields.
 func (s *served) request(t *testing.T, method, body string, fields ...string) answer {
 	t.Helper()
-	req, err := http.NewRequest(http.MethodPost, s.httpURL()+"/v1/"+method, strings.NewReader(body))
+	req, err := http.NewRequest(http.MethodPost, s.HTTPURL()+"/v1/"+method, strings.NewReader(body))
 	must(t, err)
 	req.Close = true
 	for field := range slices.Chunk(append(fields, "Content-Type", "application/json"), 2) {
@@ -119,7 +119,7 @@ func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
 		keys[scope] = s.key(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
 	}
 	barred := regexp.MustCompile(`needs a key with the scope|Kith-User|there is no token`)
-	for _, m := range httpapi.Describe(s.host.Registry.Offered()).Methods {
+	for _, m := range httpapi.Describe(s.Host.Registry.Offered()).Methods {
 		try := func(who string, allowed bool, fields []string) {
 			a := s.request(t, m.Name, "{}", fields...)
 			if barred.MatchString(a.text) == (allowed || m.Open) || a.StatusCode >= 500 || len(a.Cookies()) > 0 {
@@ -148,7 +148,7 @@ func TestAKeyWorksOnlyWhereAndWhileItShould(t *testing.T) {
 	for _, other := range []string{key + "A", strings.Replace(key, "demo", "acme", 1), "kith_"} {
 		try(other, 401)
 	}
-	if _, _, refused := s.keys.Verify(key); refused == nil {
+	if _, _, refused := s.Verifier.Verify(key); refused == nil {
 		t.Error("a key opens a socket")
 	}
 	if list := s.key(t, httpapi.KeysRequest{Revoke: "near"}, "1h"); !strings.Contains(list, "near") || strings.Contains(list, key) {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"kith/cmd/node"
+	"kith/cmd/settings"
 	"kith/gateway/wire"
 	"kith/loadtest"
 	"kith/loadtest/echo"
@@ -193,10 +195,10 @@ code to 1. The load can write gigabytes. Without --spawn its files stay on the s
 
 // Run measures.
 func (c *LoadFilesCmd) Run() error {
-	size, ok := toInt(c.Size, "size_bytes")
+	size, ok := settings.ParseInt(c.Size, "size_bytes")
 	switch {
 	case !ok:
-		return usage("--size must be " + wantInt("size_bytes"))
+		return usage("--size must be " + settings.WantInt("size_bytes"))
 	case c.Raw:
 		return usage("files need HTTP, so --raw cannot be used")
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
@@ -317,17 +319,19 @@ type inProcessFlags struct {
 }
 
 func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadtest.Plan, string) (*loadtest.Report, error)) error {
-	cache, ok := toInt(f.Cache, "cache_bytes")
+	cache, ok := settings.ParseInt(f.Cache, "cache_bytes")
 	switch {
 	case !ok || cache < 1:
-		return usage("--cache must be " + wantInt("cache_bytes"))
+		return usage("--cache must be " + settings.WantInt("cache_bytes"))
 	case f.Warmup < 0:
 		return usage("--warmup must not be negative")
 	}
 	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
-	tuneMemory(os.Getenv, os.DirFS("/"))
+	node.TuneMemory(os.Getenv, os.DirFS("/"))
 	flags := loadFlags{JSON: f.JSON, Profile: f.Profile, NoProgress: f.NoProgress}
-	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) { return load(ctx, p, version) })
+	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
+		return load(ctx, p, node.Version)
+	})
 }
 
 // LoadEchoCmd measures a bare echo server.
@@ -452,7 +456,7 @@ func (c *loadFlags) writeJSON(report *loadtest.Report) error {
 
 // running returns the running server that the flags specify.
 func (c *loadFlags) running() (*loadtest.Server, error) {
-	config, err := Load(ConfigFlags{File: c.File, DataDir: c.DataDir, Set: c.Set}, os.Environ())
+	config, err := settings.Load(settings.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, os.Environ())
 	if err != nil {
 		return nil, err
 	}
@@ -473,7 +477,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		return nil, errors.New("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
 	}
 	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: config.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
-	web := cmp.Or(c.Addr, config.Listen.http())
+	web := cmp.Or(c.Addr, config.Listen.ForHTTP())
 	if s.HTTP = "http://" + web; c.TLS {
 		s.URL, s.HTTP = "wss://"+webSocket+wire.SocketPath, "https://"+web
 	}

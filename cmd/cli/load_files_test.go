@@ -16,7 +16,7 @@ import (
 
 func (s *served) loaded(t *testing.T) *loadtest.Server {
 	t.Helper()
-	flags := loadFlags{DataDir: s.dir, Addr: s.webSocket(), Internal: s.ops.Addr().String(), Set: []string{"tenants.demo.profile=bench"}}
+	flags := loadFlags{DataDir: s.dir, Addr: s.webSocket(), Internal: s.InternalPort.Addr().String(), Set: []string{"tenants.demo.profile=bench"}}
 	server, err := flags.running()
 	must(t, err)
 	return server
@@ -26,7 +26,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 	for _, pictures := range []bool{false, true} {
 		s := serve(t, t.TempDir())
 		server := s.loaded(t)
-		server.HTTP = s.httpURL()
+		server.HTTP = s.HTTPURL()
 		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
 		report, err := loadtest.Files(t.Context(), server, plan)
 		must(t, err)
@@ -44,7 +44,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 
 func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
 	s := serve(t, t.TempDir())
-	to, err := url.Parse(s.httpURL())
+	to, err := url.Parse(s.HTTPURL())
 	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(to)
 	proxy.ModifyResponse = func(resp *http.Response) error {

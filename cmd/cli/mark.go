@@ -6,10 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"strings"
 
-	"kith/actors/entity"
-	"kith/actors/pb"
 	"kith/gateway/httpapi"
 )
 
@@ -45,29 +42,4 @@ func (c *MarkCmd) run(out io.Writer) error {
 	}
 	_, err := fmt.Fprintf(out, "%s: %s (before: %s)\n", c.User, c.Mark, done.Before)
 	return err
-}
-
-// noMark is the name of MARK_UNSPECIFIED for operators.
-const noMark = "none"
-
-// Mark implements httpapi.Admin.
-func (o operator) Mark(req httpapi.MarkRequest) (before string, err error) {
-	name, err := o.config.tenantNamed(req.Tenant)
-	if err != nil {
-		return "", entity.Errorf(entity.Invalid, "%s", err)
-	}
-	tenant, _ := o.host.Tenant(name)
-	mark, ok := pb.Mark_value[strings.ToUpper(req.Mark)]
-	if !ok && req.Mark != noMark {
-		return "", entity.Errorf(entity.Invalid, "there is no mark %q: choose verified, staff, scam, fake or none", req.Mark)
-	}
-	who := entity.Caller{Tenant: tenant, User: req.User, Number: entity.UserNumber(tenant, req.User)}
-	reply, err := o.call(who, "Marks.Set", &pb.SetMarkRequest{UserId: req.User, Mark: pb.Mark(mark), Reason: req.Reason})
-	if err != nil {
-		return "", err
-	}
-	if was := reply.(*pb.SetMarkResponse).Before; was != pb.Mark_MARK_UNSPECIFIED {
-		return strings.ToLower(was.String()), nil
-	}
-	return noMark, nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
+	"kith/cmd/node"
 	"kith/gateway/wire"
 	"kith/storage"
 )
@@ -51,7 +52,7 @@ func (c *RowsCmd) run(out, notes io.Writer) (err error) {
 	if c.After == "" {
 		after = nil
 	}
-	registry, err := newRegistry()
+	registry, err := node.NewRegistry()
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"kith/actors/entity"
+	"kith/cmd/datadir"
 )
 
 // spoiled is the data folder of a stopped server in which one block of the messages of
@@ -45,7 +46,7 @@ func (s *served) spoil(t *testing.T) {
 	t.Helper()
 	s.end(t)
 	serve(t, s.dir).end(t) // Which writes the log into a table.
-	tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
+	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
 	must(t, err)
 	var largest []byte
 	var name string
@@ -85,7 +86,7 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 	if err := (&BackupCmd{AdminFlags: s.admin(), Name: "now"}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
 		t.Errorf("kith backup = %v, want a failure", err)
 	}
-	resp, err := http.Get("http://" + s.ops.Addr().String() + "/readyz")
+	resp, err := http.Get("http://" + s.InternalPort.Addr().String() + "/readyz")
 	must(t, err)
 	var ready struct {
 		Ready  bool
@@ -128,7 +129,7 @@ func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
 		s := serve(t, t.TempDir())
 		s.direct(t)
 		s.end(t)
-		db, err := s.config.openStore(s.log)
+		db, err := s.Config.OpenStore(s.Log)
 		must(t, err)
 		must(t, db.Commit([]entity.Write{{Key: row.Key}}))
 		must(t, db.Close())
@@ -146,7 +147,7 @@ func TestASalvageThatSavesNothingFails(t *testing.T) {
 	s.direct(t)
 	s.end(t)
 	serve(t, s.dir).end(t) // Which writes the log into a table.
-	tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
+	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
 	must(t, err)
 	for _, table := range tables {
 		must(t, os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600))
@@ -165,14 +166,14 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		s := serve(t, t.TempDir())
 		id := s.direct(t)
 		s.say(t, "ann", id, "old")
-		must(t, s.db.Purge(t.Context())) // Which moves everything to the last level.
+		must(t, s.DB.Purge(t.Context())) // Which moves everything to the last level.
 		s.say(t, "ann", id, "lost")
 		s.end(t)
-		db, err := s.config.openStore(s.log) // Which writes the log into a table.
+		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
 		must(t, err)
 		lost, _, err := entity.ReadStamp(db)
 		must(t, errors.Join(err, db.Close()))
-		tables, err := filepath.Glob(filepath.Join(s.dir, storeFolder, "*.sst"))
+		tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
 		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
 
 		to := t.TempDir()
@@ -186,7 +187,7 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
 		}
-		if stamp, _, err := entity.ReadStamp(again.db); err != nil || stamp < lost+skippedCommits/2 {
+		if stamp, _, err := entity.ReadStamp(again.DB); err != nil || stamp < lost+skippedCommits/2 {
 			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
 		}
 		again.end(t)

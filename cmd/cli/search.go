@@ -2,18 +2,13 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"time"
 
-	"kith/actors/entity"
-	"kith/actors/host"
 	"kith/gateway/httpapi"
-	"kith/storage"
 )
 
 // SearchCmd has the operator's commands for the search index.
@@ -96,63 +91,4 @@ func printIndex(out io.Writer, index httpapi.SearchIndex, asJSON bool) error {
 	}
 	_, err := fmt.Fprintf(out, "The search index %s. It takes %.1f MiB.\n", state, float64(index.Bytes)/(1<<20))
 	return err
-}
-
-// Search implements httpapi.Admin.
-func (o operator) Search(rebuild bool) (httpapi.SearchIndex, error) {
-	if o.index == nil {
-		return httpapi.SearchIndex{}, entity.Errorf(entity.Conflict, "this server has no search index: it has search = false, or its disk was full when it started")
-	}
-	if rebuild {
-		if err := o.host.RebuildIndex(); err != nil {
-			return httpapi.SearchIndex{}, err
-		}
-	}
-	status, _ := o.host.IndexStatus()
-	return httpapi.SearchIndex{Built: status.Built, BehindMs: status.Behind.Milliseconds(), Bytes: o.index.Bytes()}, nil
-}
-
-// indexFiles bounds the open files of the index. 100 have some gigabytes.
-const indexFiles = 100
-
-// openIndex opens the store of the search index. If search is off, it deletes it: nothing would take revoked words out of it.
-func (n *node) openIndex() error {
-	dir := filepath.Join(n.config.DataDir, indexFolder)
-	if !n.config.Search {
-		return os.RemoveAll(dir)
-	}
-	index, err := storage.OpenScratch(storage.Config{Dir: dir, MaxOpenFiles: indexFiles, Logger: n.log}, n.db)
-	if errors.Is(err, storage.ErrFull) {
-		n.log.Error("the disk has no room for the search index; until the next start, searches find only the latest messages")
-		return os.RemoveAll(dir)
-	}
-	if err == nil {
-		n.index = index
-	}
-	return err
-}
-
-// indexStore returns the index as an interface that is nil if there is none.
-func (n *node) indexStore() host.IndexStore {
-	if n.index == nil {
-		return nil
-	}
-	return n.index
-}
-
-// indexPatience is how long a purge waits for the index. If that is further behind, the purge fails, and is tried again later.
-const indexPatience = time.Minute
-
-// purgeIndex removes the words of deleted messages from the files of the index.
-func (n *node) purgeIndex(ctx context.Context) error {
-	if n.index == nil {
-		return nil
-	}
-	waiting, cancel := context.WithTimeout(ctx, indexPatience)
-	defer cancel()
-	behind := n.host.AwaitIndex(waiting)
-	if behind != nil {
-		behind = fmt.Errorf("the search index is behind, and may have words that were deleted: %w", behind)
-	}
-	return errors.Join(behind, n.index.Purge(ctx))
 }

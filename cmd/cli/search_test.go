@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"kith/cmd/datadir"
 )
 
 // bury sends a text, and so many after it that only the index finds it. It returns when the index has them.
@@ -27,7 +29,7 @@ func (s *served) bury(t *testing.T, text string) (conversation json.Number, seq 
 func (s *served) indexed(t *testing.T) {
 	t.Helper()
 	soon(t, "the index has everything", func() bool {
-		status, _ := s.host.IndexStatus()
+		status, _ := s.Host.IndexStatus()
 		return status.Built == 1 && status.Behind == 0
 	})
 }
@@ -43,7 +45,7 @@ func TestNoFileOfTheIndexHasAWordThatIsGone(t *testing.T) {
 	for _, erased := range []bool{false, true} {
 		s := serve(t, t.TempDir())
 		id, seq := s.bury(t, "kingfisher")
-		if s.end(t); len(leftIn(t, filepath.Join(s.dir, indexFolder), "kingfisher")) == 0 {
+		if s.end(t); len(leftIn(t, filepath.Join(s.dir, datadir.Index), "kingfisher")) == 0 {
 			t.Fatal("the test does not find the word in the index")
 		}
 		if s = serve(t, s.dir); erased {
@@ -83,9 +85,9 @@ func TestADamagedIndexIsBuiltAnew(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := serve(t, t.TempDir())
 			s.bury(t, "kingfisher")
-			must(t, s.index.Purge(t.Context())) // Then it is all in a table.
+			must(t, s.Index.Purge(t.Context())) // Then it is all in a table.
 			s.end(t)
-			for _, file := range filesIn(filepath.Join(s.dir, indexFolder)) {
+			for _, file := range filesIn(filepath.Join(s.dir, datadir.Index)) {
 				must(t, os.WriteFile(file, spoil(file, bytesIn(t, file)), 0o600))
 			}
 			s = serve(t, s.dir)
@@ -98,7 +100,7 @@ func TestADamagedIndexIsBuiltAnew(t *testing.T) {
 
 func TestAFullDiskKeepsItsIndex(t *testing.T) {
 	s := serve(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
-	if !s.db.Low() {
+	if !s.DB.Low() {
 		t.Skip("this disk has more room than a server can be told to keep")
 	}
 	if err := (&SearchRebuildCmd{AdminFlags: s.admin()}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "nearly full") {
@@ -111,7 +113,7 @@ func TestAServerWithoutSearchKeepsNoIndex(t *testing.T) {
 	s.bury(t, "kingfisher")
 	s.end(t)
 	s = serve(t, s.dir, "search=false")
-	if files := filesIn(filepath.Join(s.dir, indexFolder)); len(files) > 0 {
+	if files := filesIn(filepath.Join(s.dir, datadir.Index)); len(files) > 0 {
 		t.Errorf("there is still %v", files)
 	}
 	if err := (&SearchRebuildCmd{AdminFlags: s.admin()}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "search = false") {

@@ -3,16 +3,17 @@ package cli
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
+
+	"kith/cmd/node"
+	"kith/cmd/settings"
 )
 
 // ServeCmd runs one node.
 type ServeCmd struct {
-	ConfigFlags
+	settings.Flags
 
 	AcceptClock bool `help:"The machine's clock is right, however far it is from the last commit. Running: kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
@@ -28,72 +29,44 @@ func (ServeCmd) Help() string {
 
 // Run serves until it is told to stop.
 func (c *ServeCmd) Run() error {
-	config, err := Load(c.ConfigFlags, os.Environ())
+	config, err := settings.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
-	tuneMemory(os.Getenv, os.DirFS("/"))
-	log := newLog(config.Log)
-	n, err := newNode(config, log, c.AcceptClock)
+	node.TuneMemory(os.Getenv, os.DirFS("/"))
+	log := node.NewLog(config.Log)
+	n, err := node.New(config, log, c.AcceptClock)
 	if err != nil {
 		return err
 	}
-	n.reread = func() (Config, error) { return Load(c.ConfigFlags, os.Environ()) }
-	go giveBack(n.draining) // Until the node is told to stop.
-	n.awaitClock()
-	if err := n.start(); err != nil {
-		return errors.Join(err, n.db.Close())
+	n.Reread = func() (settings.Config, error) { return settings.Load(c.Flags, os.Environ()) }
+	go n.GiveBackMemory() // Until the node is told to stop.
+	n.AwaitClock()
+	if err := n.Start(); err != nil {
+		return errors.Join(err, n.DB.Close())
 	}
 	if err := c.welcome(os.Stdout, n); err != nil {
 		return err
 	}
-	return n.wait()
-}
-
-// clockWait is how long a node waits for time servers before it lets anybody in. A
-// machine that starts hears them some seconds after its network is there.
-const clockWait = 20 * time.Second
-
-// awaitClock waits until it is known what time it is, or no longer.
-func (n *node) awaitClock() {
-	if !n.host.ClockGuessed() {
-		return
-	}
-	n.log.Warn("it is not known what time it is: the machine was off, and its clock is far from the last commit. Time servers are waited for", "most", clockWait)
-	for end := time.Now().Add(clockWait); n.host.ClockGuessed() && time.Now().Before(end); {
-		time.Sleep(clockWait / 100)
-	}
+	return wait(n)
 }
 
 // wait serves until a signal or a failure.
-func (n *node) wait() error {
+func wait(n *node.Node) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	select {
-	case err := <-n.failed:
+	case err := <-n.Failed:
 		return err // What was acknowledged is durable; a supervisor starts the node again.
 	case <-signals:
 	}
-	n.log.Info("stopping; clients are told to reconnect")
-	ctx, cancel := context.WithTimeout(context.Background(), n.config.ShutdownTimeout)
+	n.Log.Info("stopping; clients are told to reconnect")
+	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
 	defer cancel()
 	go func() {
 		<-signals
-		n.log.Warn("stopped at once")
+		n.Log.Warn("stopped at once")
 		os.Exit(exitError)
 	}()
-	return n.stop(ctx)
-}
-
-// logLevel is the least that this process logs. SIGHUP may change it.
-var logLevel slog.LevelVar
-
-// newLog returns the logger that the configuration asks for, on standard error.
-func newLog(c Log) *slog.Logger {
-	logLevel.Set(c.Level)
-	options := &slog.HandlerOptions{Level: &logLevel}
-	if c.Format == "json" {
-		return slog.New(slog.NewJSONHandler(os.Stderr, options))
-	}
-	return slog.New(slog.NewTextHandler(os.Stderr, options))
+	return n.Stop(ctx)
 }

@@ -14,7 +14,7 @@ func TestAServerOutlivesTheReaderOfItsLog(t *testing.T) {
 
 func TestADevelopmentServerGoesOnWithoutItsTown(t *testing.T) {
 	s := serve(t, eraseAfterBackup(t).dir)
-	if must(t, (&DevCmd{Pace: 1}).people(t.Context(), s.node)); len(s.failed) > 0 {
-		t.Errorf("the server ends: %v", <-s.failed)
+	if must(t, (&DevCmd{Pace: 1}).people(t.Context(), s.Node)); len(s.Failed) > 0 {
+		t.Errorf("the server ends: %v", <-s.Failed)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // nobody asks without a token.
-func (s *served) nobody(t *testing.T) sharer { return sharer{t: t, url: s.httpURL()} }
+func (s *served) nobody(t *testing.T) sharer { return sharer{t: t, url: s.HTTPURL()} }
 
 // A window is a public tribe that its owner shows to the web.
 type window struct {
@@ -66,7 +66,7 @@ func TestThePageOfATribeHasOnlyWhatIsPublicNow(t *testing.T) {
 		owner.calls("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, public).field("conversation_id"))
 
 	page := web.asks("GET", w.path, nil).want(t, 200, "The caves are open").want(t, 200, "Ann Orlova").lacks(t, "under the mat", inner, "ann-4471", "A remark", paper)
-	page.want(t, 200, `<meta property="og:image" content="`+s.httpURL()+w.path+"/"+cover+`">`).want(t, 200, `<link rel="canonical" href="`+s.httpURL()+w.path+`">`)
+	page.want(t, 200, `<meta property="og:image" content="`+s.HTTPURL()+w.path+"/"+cover+`">`).want(t, 200, `<link rel="canonical" href="`+s.HTTPURL()+w.path+`">`)
 	if policy := page.Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "script") {
 		t.Errorf("the policy is %q, want one without scripts", policy)
 	}
@@ -180,15 +180,15 @@ func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
 		"tenants.shy.profile=bench", "tenants.shy.policy.public_pages=false")
 	found := func(tenant string) window {
 		token := TokenCmd{User: "ann", Tenant: tenant, Device: "phone", TTL: "1h"}
-		claims, err := token.claims(s.config, time.Now())
+		claims, err := token.claims(s.Config, time.Now())
 		must(t, err)
-		text, err := mint(s.config, claims)
+		text, err := mint(s.Config, claims)
 		must(t, err)
-		return sharer{t, s.httpURL(), bearer(text)}.founds("Of "+tenant, "")
+		return sharer{t, s.HTTPURL(), bearer(text)}.founds("Of "+tenant, "")
 	}
 	demo, club, shy, web := found("demo"), found("club"), found("shy"), s.nobody(t)
 	at := func(host, path string) int {
-		req, err := http.NewRequest("GET", s.httpURL()+path, nil)
+		req, err := http.NewRequest("GET", s.HTTPURL()+path, nil)
 		must(t, err)
 		req.Host, req.Close = host, true
 		resp, err := http.DefaultClient.Do(req)

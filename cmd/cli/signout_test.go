@@ -20,7 +20,7 @@ import (
 func (s *served) aToken(t *testing.T, user, device string, ago time.Duration) string {
 	t.Helper()
 	now := time.Now()
-	token, err := mint(s.config, auth.Claims{
+	token, err := mint(s.Config, auth.Claims{
 		User: user, Tenant: "demo", Device: device, IssuedAt: now.Add(-ago).Unix(), Expires: now.Add(time.Hour).Unix(),
 	})
 	must(t, err)
@@ -35,7 +35,7 @@ type deviceSocket struct {
 
 // sockets are the addresses of all doors for them.
 func (s *served) sockets() []string {
-	return []string{"ws://" + s.webSocket() + wire.SocketPath, "tcp://" + s.socket.Addr(socket.Stream).String()}
+	return []string{"ws://" + s.webSocket() + wire.SocketPath, "tcp://" + s.Socket.Addr(socket.Stream).String()}
 }
 
 func dialAs(t *testing.T, url, token string) (*deviceSocket, error) {
@@ -61,7 +61,7 @@ func (s *deviceSocket) ends(t *testing.T, within time.Duration) {
 }
 
 func (s *served) post(t *testing.T, token, method, request string) error {
-	_, err := client.Post(t.Context(), s.httpURL(), token, method, []byte(request))
+	_, err := client.Post(t.Context(), s.HTTPURL(), token, method, []byte(request))
 	return err
 }
 

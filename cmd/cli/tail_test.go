@@ -160,7 +160,7 @@ func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
 		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
 		{"hello", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
 		{"u", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
-		{"c:17", s.as("ann", s.httpURL()), exitUsage, "needs a WebSocket address"},
+		{"c:17", s.as("ann", s.HTTPURL()), exitUsage, "needs a WebSocket address"},
 		{"c:17", s.as("ann", "127.0.0.1:1"), exitError, "connection refused"},
 	} {
 		err := (&TailCmd{DoorFlags: c.flags, Log: c.log, Since: -1}).run(t.Context(), newLines(), newLines())

@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"kith/actors/entity"
+	"kith/cmd/settings"
 	"kith/gateway/auth"
 )
 
@@ -45,7 +44,7 @@ func (TokenCmd) Help() string {
 func (c *TokenCmd) Run() error { return c.run(os.Stdout, os.Environ(), time.Now()) }
 
 func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
-	config, err := Load(ConfigFlags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
+	config, err := settings.Load(settings.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
 	if err != nil {
 		return err
 	}
@@ -61,7 +60,7 @@ func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
 		return errors.New("the web client is turned off in the configuration (web = false)")
 	}
 	if c.Link {
-		token = config.pageURL() + tokenMark + token
+		token = config.PageURL() + tokenMark + token
 	}
 	if !c.JSON {
 		_, err = fmt.Fprintln(out, token)
@@ -75,17 +74,26 @@ func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
 	}{token, claims})
 }
 
+// issue returns the token.
+func (c *TokenCmd) issue(config settings.Config, now time.Time) (string, error) {
+	claims, err := c.claims(config, now)
+	if err != nil {
+		return "", err
+	}
+	return mint(config, claims)
+}
+
 // claims returns the claims of the token.
-func (c *TokenCmd) claims(config Config, now time.Time) (auth.Claims, error) {
-	name, err := config.tenantNamed(c.Tenant)
+func (c *TokenCmd) claims(config settings.Config, now time.Time) (auth.Claims, error) {
+	name, err := config.TenantNamed(c.Tenant)
 	if err != nil {
 		return auth.Claims{}, err
 	}
 	tenant := config.Tenants[name]
-	if tenant.Keys.any() {
+	if tenant.Keys.Set() {
 		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s, so its tokens must be signed with those and not here", name)
 	}
-	ttl, ok := toDuration(c.TTL)
+	ttl, ok := settings.ParseDuration(c.TTL)
 	if !ok || ttl < time.Second {
 		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least a second, for example 30m, 24h or 7d", c.TTL)
 	}
@@ -96,21 +104,6 @@ func (c *TokenCmd) claims(config Config, now time.Time) (auth.Claims, error) {
 		User: c.User, Tenant: name, Device: c.Device, Audience: tenant.Audience,
 		IssuedAt: now.Unix(), Expires: now.Add(ttl).Unix(),
 	}, nil
-}
-
-// tenantNamed returns the name of a tenant; without a name, that of the only one.
-func (c Config) tenantNamed(name string) (string, error) {
-	names := slices.Sorted(maps.Keys(c.Tenants))
-	if name == "" && len(names) == 1 {
-		return names[0], nil
-	}
-	if name == "" {
-		return "", fmt.Errorf("there are several tenants; choose one with --tenant: %s", strings.Join(names, ", "))
-	}
-	if _, ok := c.Tenants[name]; !ok {
-		return "", fmt.Errorf("there is no tenant %q; the configuration has %s", name, strings.Join(names, ", "))
-	}
-	return name, nil
 }
 
 // subject returns the user id in a token, which only the server can verify.
@@ -127,7 +120,7 @@ func subject(token string) (string, error) {
 }
 
 // mint signs claims with their tenant's key in the data folder.
-func mint(config Config, claims auth.Claims) (string, error) {
+func mint(config settings.Config, claims auth.Claims) (string, error) {
 	path := auth.OwnKeyPath(config.DataDir, claims.Tenant)
 	private, err := auth.ReadOwnKey(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"kith/actors/entity"
+	"kith/cmd/settings"
 	"kith/gateway/auth"
 )
 
@@ -35,8 +36,8 @@ func mintWith(t *testing.T, now time.Time, args ...string) (string, error) {
 func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
-	path = write(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
-	c, err := Load(ConfigFlags{File: path}, nil)
+	path = configFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
+	c, err := settings.Load(settings.Flags{File: path}, nil)
 	must(t, err)
 	var tenants []auth.Tenant
 	for number, name := range []string{"", "alpha", "beta"} {
@@ -89,7 +90,7 @@ func TestATokenIsPrintedWithItsClaims(t *testing.T) {
 
 func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 	path, _, now := twoTenants(t)
-	foreign := write(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
+	foreign := configFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
 	must(t, auth.MakeOwnKey(auth.OwnKeyPath(shared, "demo")))
 	must(t, os.Chmod(auth.OwnKeyPath(shared, "demo"), 0o644))
@@ -121,7 +122,7 @@ func TestTokensArePrintedOnATerminalAlone(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, c := range []ServeCmd{{}, {JSON: true}} {
 		var out bytes.Buffer
-		must(t, c.welcome(&out, s.node))
+		must(t, c.welcome(&out, s.Node))
 		if text := out.String(); !strings.Contains(text, s.webSocket()) || strings.Contains(text, "eyJ") {
 			t.Errorf("printed\n%s", text)
 		}

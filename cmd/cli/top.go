@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kith/cmd/settings"
 	"kith/gateway/console"
 	"kith/gateway/monitor"
 )
@@ -152,7 +153,9 @@ func spark(all []monitor.Figures, figure string) (line string) {
 	return line
 }
 
-func indented(text string) string { return "  " + strings.Join(wrapped(text, topColumns), "\n  ") }
+func indented(text string) string {
+	return "  " + strings.Join(settings.Wrapped(text, topColumns), "\n  ")
+}
 
 // fitted returns the lines that the terminal has room for.
 func fitted(text string) string {

@@ -19,7 +19,7 @@ func (s *served) dial(t *testing.T, ctx context.Context, user string, event func
 	t.Helper()
 	token, err := s.townToken(user)
 	must(t, err)
-	c, err := client.Dial(ctx, client.Config{URL: s.webSocketURL(), Token: token, Event: event})
+	c, err := client.Dial(ctx, client.Config{URL: s.WebSocketURL(), Token: token, Event: event})
 	must(t, err)
 	t.Cleanup(c.Close)
 	return c
@@ -36,7 +36,7 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		if again == 1 {
 			script.Chats[0].About += " And tea." // What is known by its name alone is found, too.
 		}
-		c := s.town(1)
+		c := townOf(s.Node, 1)
 		c.Script = script
 		built, err := town.Open(ctx, c)
 		must(t, err)
@@ -109,7 +109,7 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	defer cancel()
 	script, err := town.Read(quiet)
 	must(t, err)
-	c := s.town(1000)
+	c := townOf(s.Node, 1000)
 	c.Script = script
 	lively, err := town.Open(ctx, c)
 	must(t, err)

@@ -12,7 +12,7 @@ func TestAKeyThatMayOnlyWriteReadsNoMessageByItsTranslation(t *testing.T) {
 	b := newBureau(t)
 	text, voice := b.says("The key is under the mat"), b.speaks(silence(1))
 	asBob := func(scopes ...string) sharer {
-		return sharer{t, b.httpURL(), bearer(b.key(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
+		return sharer{t, b.HTTPURL(), bearer(b.key(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
 	}
 	writes := asBob("write")
 	b.translates(writes, text, "es").want(t, 403, "scope read")
@@ -24,7 +24,7 @@ func TestAKeyThatMayOnlyWriteReadsNoMessageByItsTranslation(t *testing.T) {
 
 func TestADeviceThatIsSignedOutMeanwhileGetsNoTranscript(t *testing.T) {
 	b := newBureau(t)
-	voice, laptop := b.speaks(silence(1)), sharer{t, b.httpURL(), bearer(b.aToken(t, "bob-5582", "laptop", patience))}
+	voice, laptop := b.speaks(silence(1)), sharer{t, b.HTTPURL(), bearer(b.aToken(t, "bob-5582", "laptop", patience))}
 	b.answers(func(w http.ResponseWriter, r *http.Request) {
 		laptop.calls("Devices.SignOut", `{"device_id":"phone"}`)
 		chats("secreto")(w, r)

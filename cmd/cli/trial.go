@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/cmd/node"
 )
 
 // A browser signs in by an address. A token fits into one (#token=…), behind the sign that
@@ -30,9 +31,9 @@ const (
 // signInLinks returns a line for each user with an address: whoever opens it in a browser
 // is that user, for as long as the node runs. It returns nothing if out is not for a person
 // on this machine, or if there is no page.
-func (n *node) signInLinks(out io.Writer, users ...string) string {
-	tenant := n.trialTenant(out)
-	if tenant == "" || !n.config.Web {
+func signInLinks(n *node.Node, out io.Writer, users ...string) string {
+	tenant := trialTenant(n, out)
+	if tenant == "" || !n.Config.Web {
 		return ""
 	}
 	width := 0
@@ -42,11 +43,11 @@ func (n *node) signInLinks(out io.Writer, users ...string) string {
 	var lines strings.Builder
 	for _, user := range users {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
-		n.door.Lead(path, func() (string, error) {
-			token, err := n.trialToken(tenant, user)
+		n.Door.Lead(path, func() (string, error) {
+			token, err := trialToken(n, tenant, user)
 			return tokenMark + token, err
 		})
-		fmt.Fprintf(&lines, "  %-*s   %s\n", width, user, n.httpURL()+path)
+		fmt.Fprintf(&lines, "  %-*s   %s\n", width, user, n.HTTPURL()+path)
 	}
 	return lines.String()
 }
@@ -54,24 +55,20 @@ func (n *node) signInLinks(out io.Writer, users ...string) string {
 // trialTenant is the first tenant for which the server signs tokens, if out may show some.
 // What a service prints is kept in a log, which others read. And where others can come in,
 // a token is for somebody, and for no screen.
-func (n *node) trialTenant(out io.Writer) string {
-	if !onTerminal(out) || n.config.publicDoor() != "" {
+func trialTenant(n *node.Node, out io.Writer) string {
+	if !onTerminal(out) || n.Config.PublicDoor() != "" {
 		return ""
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.config.Tenants)) {
-		if !n.config.Tenants[name].Keys.any() {
+	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
+		if !n.Config.Tenants[name].Keys.Set() {
 			return name
 		}
 	}
 	return ""
 }
 
-func (n *node) trialToken(tenant, user string) (string, error) {
-	t := n.config.Tenants[tenant]
+func trialToken(n *node.Node, tenant, user string) (string, error) {
+	t := n.Config.Tenants[tenant]
 	life := min(trialLife, entity.TokenMaxLife.Of(&t.Policy))
-	claims, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).claims(n.config, n.host.Now())
-	if err != nil {
-		return "", err
-	}
-	return mint(n.config, claims)
+	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())
 }

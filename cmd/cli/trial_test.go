@@ -19,7 +19,7 @@ func TestAPrintedAddressSignsIn(t *testing.T) {
 	s := serve(t, t.TempDir())
 	screen, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // Like a terminal it is a character device.
 	must(t, err)
-	lines := strings.Fields(s.signInLinks(screen, "ann", "bob"))
+	lines := strings.Fields(signInLinks(s.Node, screen, "ann", "bob"))
 	must(t, screen.Close())
 	if len(lines) != 4 || lines[0] != "ann" || lines[2] != "bob" || lines[1] == lines[3] {
 		t.Fatalf("the addresses are %q", lines)
@@ -33,14 +33,14 @@ func TestAPrintedAddressSignsIn(t *testing.T) {
 	if who, err := subject(token); !ok || err != nil || who != "ann" {
 		t.Fatalf("%s leads to %q (%v)", lines[1], resp.Header.Get("Location"), err)
 	}
-	c, err := client.Dial(t.Context(), client.Config{URL: strings.Replace(s.httpURL(), "http", "ws", 1) + wire.SocketPath, Token: token})
+	c, err := client.Dial(t.Context(), client.Config{URL: strings.Replace(s.HTTPURL(), "http", "ws", 1) + wire.SocketPath, Token: token})
 	must(t, err)
 	c.Close()
 }
 
 func TestNobodyIsSignedInByWhatAServicePrints(t *testing.T) {
 	s := serve(t, t.TempDir())
-	if links := s.signInLinks(&bytes.Buffer{}, "ann"); links != "" {
+	if links := signInLinks(s.Node, &bytes.Buffer{}, "ann"); links != "" {
 		t.Errorf("not on a terminal, but it prints %s", links)
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/cmd/datadir"
 	"kith/storage/objects/objectstest"
 )
 
@@ -37,7 +38,7 @@ type sharer struct {
 }
 
 func (s *served) sharer(t *testing.T, user string) sharer {
-	return sharer{t, s.httpURL(), bearer(s.aToken(t, user, "phone", time.Minute))}
+	return sharer{t, s.HTTPURL(), bearer(s.aToken(t, user, "phone", time.Minute))}
 }
 
 // start sends a request, and returns the response before its body.
@@ -132,7 +133,7 @@ func snapshot(t *testing.T, secret string) []byte {
 // counted returns the sum of a metric, or only that of one label.
 func (s *served) counted(t *testing.T, name, label string) (sum float64) {
 	t.Helper()
-	all, err := s.metrics.Gather()
+	all, err := s.Metrics.Gather()
 	must(t, err)
 	for _, family := range all {
 		for _, m := range family.Metric {
@@ -154,7 +155,7 @@ func (s *served) hasProblem(t *testing.T, problem string) {
 // readiness returns the answer of /readyz, which must say that the server is ready.
 func (s *served) readiness(t *testing.T) string {
 	t.Helper()
-	return sharer{t: t, url: "http://" + s.ops.Addr().String()}.asks("GET", "/readyz", nil).want(t, 200, "").text
+	return sharer{t: t, url: "http://" + s.InternalPort.Addr().String()}.asks("GET", "/readyz", nil).want(t, 200, "").text
 }
 
 // soon waits until something is true.
@@ -180,7 +181,7 @@ func filesIn(dir string) (paths []string) {
 
 func (s *served) hasFiles(t *testing.T, n int) {
 	t.Helper()
-	soon(t, fmt.Sprint("the disk has ", n, " files"), func() bool { return len(filesIn(s.config.filesDir())) == n })
+	soon(t, fmt.Sprint("the disk has ", n, " files"), func() bool { return len(filesIn(s.Config.FilesDir())) == n })
 }
 
 func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
@@ -201,7 +202,7 @@ func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
 
 	// After a power cut, the file may have anything behind what was acknowledged.
 	s.end(t)
-	must(t, os.WriteFile(filesIn(s.config.filesDir())[0], slices.Concat(file[:500<<10], noise(900<<10)), 0o600))
+	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], slices.Concat(file[:500<<10], noise(900<<10)), 0o600))
 	s = serve(t, dir)
 	ann = s.sharer(t, "ann")
 	if offset = ann.offset(ref); offset != 500<<10 {
@@ -241,7 +242,7 @@ func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
 	ann := s.sharer(t, "ann")
 	ref := ann.begins(len(file))
 	ann.patches(ref, 0, file[:50]).want(t, 204, "")
-	must(t, os.Truncate(filesIn(s.config.filesDir())[0], 20))
+	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 20))
 	ann.patches(ref, 50, file[50:]).want(t, 409, "offset 0")
 	ann.patches(ref, 0, noise(70), "Upload-Checksum", "sha1 AAAA").want(t, 460, "") // These must not pass for the lost ones.
 	ann.patches(ref, ann.offset(ref), file).want(t, 204, "")
@@ -318,7 +319,7 @@ func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
 	s.sharer(t, "ann").asks("POST", "/v1/uploads", noise(101)).want(t, 413, "")
 	s.sharer(t, "ann").uploads(noise(9), "filename=../a")
-	for _, address := range []string{s.httpURL(), s.webSocketURL()} {
+	for _, address := range []string{s.HTTPURL(), s.WebSocketURL()} {
 		for request, fits := range map[string]bool{`{"bytes":101}`: false, `{"bytes":9,"name":"../a"}`: true, `{"bytes":9,"name":"a"}`: true} {
 			c := CallCmd{DoorFlags: s.as("ann", address), Method: "Files.Begin", Request: request, Timeout: patience}
 			if err := c.run(strings.NewReader(""), io.Discard); (err == nil) != fits {
@@ -412,7 +413,7 @@ func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
 		}
 	}
 	moved := filepath.Join(elsewhere, "moved")
-	must(t, os.Rename(filepath.Join(dir, filesFolder), moved))
+	must(t, os.Rename(filepath.Join(dir, datadir.Files), moved))
 	serve(t, dir, "files.dir="+moved).sharer(t, "ann").gets("/v1/files/"+ref, []byte("hers"))
 }
 
@@ -436,7 +437,7 @@ func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
 	ann.patches(ref, 0, file).want(t, 503, "try again later")
 	ann.asks("GET", "/v1/files/"+old, nil).want(t, 503, "try again later")
 	s.say(t, "ann", s.direct(t), "Messages go on.")
-	if s.hasProblem(t, "store_down"); s.depot.Warning() == nil {
+	if s.hasProblem(t, "store_down"); s.Depot.Warning() == nil {
 		t.Error("/readyz has no warning")
 	}
 	ann.calls("Files.Delete", `{"ref":%q}`, old)

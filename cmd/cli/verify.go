@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,7 +10,14 @@ import (
 	"path/filepath"
 
 	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/cmd/datadir"
+	"kith/cmd/node"
+	"kith/cmd/settings"
+	"kith/gateway/console"
+	"kith/gateway/files"
 	"kith/storage"
+	"kith/storage/objects"
 )
 
 // VerifyCmd finds damage and contradictions in a store.
@@ -95,7 +103,7 @@ func (c *VerifyCmd) run(out, terminal io.Writer) error {
 // storeDir returns the folder of a store: dir itself, or the one in a data folder.
 func storeDir(dir string) (string, error) {
 	if dir == "" {
-		config, err := Load(ConfigFlags{}, os.Environ())
+		config, err := settings.Load(settings.Flags{}, os.Environ())
 		if err != nil {
 			return "", err
 		}
@@ -105,7 +113,7 @@ func storeDir(dir string) (string, error) {
 	if err != nil || is {
 		return dir, err
 	}
-	below := filepath.Join(dir, storeFolder)
+	below := filepath.Join(dir, datadir.Store)
 	if is, err = storage.IsStore(below); err != nil || is {
 		return below, err
 	}
@@ -113,9 +121,9 @@ func storeDir(dir string) (string, error) {
 }
 
 // verify verifies the store of a stopped server. It calls found for each problem, with its
-// number from 1 on. The report has the first most problems. filesDir may be empty: see objectsBeside.
+// number from 1 on. The report has the first most problems. FilesDir may be empty: see objectsBeside.
 func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
-	registry, err := newRegistry()
+	registry, err := node.NewRegistry()
 	if err != nil {
 		return report, err
 	}
@@ -183,4 +191,48 @@ func problemOf(p entity.Problem) verifyProblem {
 		return verifyProblem{Text: p.Text}
 	}
 	return verifyProblem{Entity: p.Ref.String(), Text: p.Text}
+}
+
+// verifyObjects reports each object that the rows of a store need, and that is missing beside it or too short.
+// It returns false if they need some that are kept in another place: in S3, or in the files.dir of a server.
+func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
+	dir, err := objectsBeside(store, filesDir)
+	if err != nil {
+		return false, err
+	}
+	_, unnoted := os.Stat(filepath.Join(store, console.BackupFileBytes))
+	here := unnoted == nil || filesDir != "" || dir != "" && datadir.HasAnyFile(dir)
+	var source objects.Store
+	if dir != "" {
+		if source, err = objects.Folder(dir); err != nil {
+			return false, err
+		}
+	}
+	checked, reported := true, map[string]bool{}
+	err = feature.Objects(registry, rows, func(o feature.Object) error {
+		switch name := files.Name(o.Tenant, o.Name); {
+		case o.Bytes == 0 || reported[name]:
+		case !here:
+			checked = false
+		default:
+			if err := requireObject(source, name, int64(o.Bytes)); err != nil {
+				reported[name] = true
+				problem(entity.Problem{Text: fmt.Sprintf("the object %s of a file is lost: %v", name, err)})
+			}
+		}
+		return nil
+	})
+	return checked && err == nil, err
+}
+
+// requireObject returns an error unless a store, which may be nil, has so many bytes of an object.
+func requireObject(source objects.Store, name string, bytes int64) error {
+	if source == nil {
+		return errors.New("there is no folder with objects")
+	}
+	r, err := source.Open(context.Background(), name, 0, bytes)
+	if err != nil {
+		return err
+	}
+	return r.Close()
 }

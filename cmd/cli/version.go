@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 
+	"kith/cmd/node"
 	"kith/gateway/httpapi"
 	"kith/storage"
 )
@@ -22,7 +23,7 @@ func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
 func (c *VersionCmd) Run() error { return c.run(os.Stdout) }
 
 func (c *VersionCmd) run(out io.Writer) error {
-	build := httpapi.ThisBuild(version)
+	build := httpapi.ThisBuild(node.Version)
 	if c.JSON {
 		return printJSON(out, struct {
 			httpapi.Build

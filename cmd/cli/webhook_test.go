@@ -105,7 +105,7 @@ func TestAScheduledMessageDoesNotWaitForAWebhookThatIsDown(t *testing.T) {
 		t.Error("a message that nobody has checked was scheduled")
 	}
 	s.do(t, "bob", "Timers.ChangeScheduled", fmt.Sprintf(`{"conversation_id":%s,"id":1,"now":true}`, id), new(json.RawMessage))
-	for since := time.Now(); s.history(t, id)[3] != "later"; time.Sleep(settleEvery) {
+	for since := time.Now(); s.history(t, id)[3] != "later"; time.Sleep(lookEvery) {
 		if time.Since(since) > patience/3 {
 			t.Fatal("the message waits for the webhook, and all work of its conversation behind it")
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"kith/actors/entity"
+	"kith/cmd/node"
+	"kith/cmd/settings"
 	"kith/gateway/socket"
 )
 
@@ -27,36 +29,36 @@ type welcome struct {
 
 // welcome says that the node is ready: to a person with addresses to open in a browser, to
 // whoever else looks with those of its doors.
-func (c *ServeCmd) welcome(out io.Writer, n *node) error {
+func (c *ServeCmd) welcome(out io.Writer, n *node.Node) error {
 	w := welcome{
-		WebSocket: n.webSocketURL(),
-		HTTP:      n.httpURL(),
-		Internal:  "http://" + n.ops.Addr().String(),
-		operator:  n.operator.Addr().String(),
+		WebSocket: n.WebSocketURL(),
+		HTTP:      n.HTTPURL(),
+		Internal:  "http://" + n.InternalPort.Addr().String(),
+		operator:  n.OperatorSocket.Addr().String(),
 	}
-	if addr := n.socket.Addr(socket.Stream); addr != nil {
-		w.TCP = n.config.urlOf("tcp", addr.String())
+	if addr := n.Socket.Addr(socket.Stream); addr != nil {
+		w.TCP = n.Config.URLOf("tcp", addr.String())
 	}
-	if n.config.Docs {
+	if n.Config.Docs {
 		w.docs = "\nThe API and a guide to your first app: " + w.HTTP + "/docs\n"
 	}
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
 	}
-	links := n.signInLinks(out, people...)
+	links := signInLinks(n, out, people...)
 	if links == "" {
 		return w.print(out)
 	}
-	if n.config.Mailbox != nil && n.config.hasAccounts(n.trialTenant(out)) {
-		links += "\nOr sign up at " + n.signInURL() + " with any address; its code appears here.\n"
+	if n.Config.Mailbox != nil && n.Config.HasAccounts(trialTenant(n, out)) {
+		links += "\nOr sign up at " + n.SignInURL() + " with any address; its code appears here.\n"
 	}
 	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n%sCtrl-C stops it.\n",
-		links+w.docs, c.suggestions(n.config, n.trialTenant(out)))
+		links+w.docs, c.suggestions(n.Config, trialTenant(n, out)))
 	return err
 }
 
 // suggestions returns lines with commands for another terminal, which have the flags that lead them to this node.
-func (c *ServeCmd) suggestions(config Config, tenant string) string {
+func (c *ServeCmd) suggestions(config settings.Config, tenant string) string {
 	flags := ""
 	add := func(flag, prefix, value string) {
 		if value != "" {
@@ -78,7 +80,7 @@ func (c *ServeCmd) suggestions(config Config, tenant string) string {
 	}
 	// These commands go by the machine's clock. So a token needs a long life, which those of the examples do not have.
 	policy := config.Tenants[tenant].Policy
-	add("--ttl", "", durationText(entity.TokenMaxLife.Of(&policy)))
+	add("--ttl", "", settings.DurationText(entity.TokenMaxLife.Of(&policy)))
 	return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
 }
 
@@ -105,6 +107,6 @@ Kith %s is ready.
   HTTP        %s
   Internal    %s   (/healthz /readyz /version)
   Operator    %s   (and /metrics /debug/pprof/)
-%s`, version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
+%s`, node.Version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
 	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kith/cmd/settings"
 	"kith/gateway/client"
 )
 
@@ -39,9 +40,9 @@ func seenOnTerminal(t *testing.T, print func() error) string {
 func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
 	for clock, ahead := range map[uint16]time.Duration{1: 0, maxClockSpeed: 20 * 24 * time.Hour} {
 		s := serve(t, filepath.Join(t.TempDir(), "ann's folder"))
-		s.config.ClockSpeed = clock
-		dev := DevCmd{ConfigFlags: ConfigFlags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
-		banner := seenOnTerminal(t, func() error { return dev.people(t.Context(), s.node) })
+		s.Config.ClockSpeed = clock
+		dev := DevCmd{Flags: settings.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
+		banner := seenOnTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
 		command := regexp.MustCompile(`kith token (NAME --link[^\r]*?)(\. |\r)`).FindStringSubmatch(banner)
 		if command == nil {
 			t.Fatalf("it says %s", banner)
@@ -54,7 +55,7 @@ func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
 		if !ok {
 			t.Fatalf("%s prints %s", command[0], link)
 		}
-		c, err := client.Dial(t.Context(), client.Config{URL: s.webSocketURL(), Token: token})
+		c, err := client.Dial(t.Context(), client.Config{URL: s.WebSocketURL(), Token: token})
 		must(t, err)
 		c.Close()
 		if strings.Contains(banner, "kith examples --data-dir") != (clock == 1) { // Their tokens are for an hour.

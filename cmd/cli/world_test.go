@@ -7,52 +7,68 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"kith/cmd/node"
+	"kith/cmd/settings"
 	"kith/gateway/socket"
 )
 
 // patience is how long a test waits for anything that ought to happen.
 const patience = 30 * time.Second
 
+// lookEvery is the pause between two looks at something that a test waits for.
+const lookEvery = 10 * time.Millisecond
+
 // A served is a node that serves in this process, on a data folder.
 type served struct {
-	*node
+	*node.Node
 	dir string
 }
 
 // serve starts a node, which ends with the test.
-func serve(t testing.TB, dir string, settings ...string) *served {
+func serve(t testing.TB, dir string, set ...string) *served {
 	t.Helper()
-	s, err := tryToServe(t, dir, settings...)
+	s, err := tryToServe(t, dir, set...)
 	must(t, err)
 	return s
 }
 
 // tryToServe is serve for a data folder that may be refused.
-func tryToServe(t testing.TB, dir string, settings ...string) (*served, error) {
+func tryToServe(t testing.TB, dir string, set ...string) (*served, error) {
 	t.Helper()
 	var environ []string // Secrets are refused in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
-		if strings.Contains(strings.Join(settings, " "), "tenants.demo."+hook+".url=") {
+		if strings.Contains(strings.Join(set, " "), "tenants.demo."+hook+".url=") {
 			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
 		}
 	}
-	c, err := Load(ConfigFlags{DataDir: dir, Set: append([]string{
+	c, err := settings.Load(onLoopback(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
+	must(t, err)
+	return start(t, c)
+}
+
+// onLoopback returns the flags of a small node with ports of its own.
+func onLoopback(dir string, set ...string) settings.Flags {
+	return settings.Flags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
-		"tenants.demo.profile=bench",
-	}, settings...)}, environ)
-	must(t, err)
-	n, err := newNode(c, slog.New(slog.DiscardHandler), false)
+	}, set...)}
+}
+
+func start(t testing.TB, c settings.Config) (*served, error) {
+	t.Helper()
+	n, err := node.New(c, slog.New(slog.DiscardHandler), false)
 	if err != nil {
 		return nil, err
 	}
-	must(t, n.start())
-	s := &served{n, dir}
+	must(t, n.Start())
+	s := &served{n, c.DataDir}
 	t.Cleanup(func() { s.end(t) })
 	return s, nil
 }
@@ -61,18 +77,18 @@ func tryToServe(t testing.TB, dir string, settings ...string) (*served, error) {
 func (s *served) end(t testing.TB) {
 	t.Helper()
 	select {
-	case <-s.draining:
+	case <-s.Draining:
 		return
 	default:
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	must(t, s.stop(ctx))
+	must(t, s.Stop(ctx))
 }
 
-func (s *served) webSocket() string { return s.socket.Addr(socket.WebSocket).String() }
+func (s *served) webSocket() string { return s.Socket.Addr(socket.WebSocket).String() }
 
-func (s *served) admin() AdminFlags { return AdminFlags{Addr: s.ops.Addr().String()} }
+func (s *served) admin() AdminFlags { return AdminFlags{Addr: s.InternalPort.Addr().String()} }
 
 // as are the flags of a user who talks to the node by an address.
 func (s *served) as(user, address string) DoorFlags {
@@ -82,7 +98,7 @@ func (s *served) as(user, address string) DoorFlags {
 // call runs `kith call` for a user, and returns what it prints.
 func (s *served) call(user, method, request string) (string, error) {
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.as(user, s.httpURL()), Method: method, Request: request, JSON: true, Timeout: patience}
+	c := CallCmd{DoorFlags: s.as(user, s.HTTPURL()), Method: method, Request: request, JSON: true, Timeout: patience}
 	err := c.run(strings.NewReader(""), &out)
 	return out.String(), err
 }
@@ -213,4 +229,21 @@ func (c *cutter) cut() {
 		_ = conn.Close() // Some are closed already.
 	}
 	c.conns = nil
+}
+
+func (s *served) townToken(user string) (string, error) { return townTokens(s.Node)(user) }
+
+// configFile puts a configuration into a file and returns its path.
+func configFile(t testing.TB, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "kith.toml")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

@@ -387,3 +387,6 @@ func listInspections(latest []entity.Inspection) Inspections {
 	}
 	return list
 }
+
+// MaxAdminBytes bounds a response to one of the operator's commands, unless it is a stream.
+const MaxAdminBytes = 4 << 20

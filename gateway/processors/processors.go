@@ -3,7 +3,7 @@
 // uses.go declares what each kind of receiver gets, in words that people read. The code that sends passes its data to
 // Use.Admit first, so a field that is added there and not here does not leave. That does not hold for the protocols that
 // have no place for another field: S3, OpenID Connect and the list of stolen passwords. Who the receivers are comes from
-// the settings with which the server runs (cmd/cli/processors.go), and nobody writes the list by hand.
+// the settings with which the server runs (cmd/settings/processors.go), and nobody writes the list by hand.
 package processors
 
 import (

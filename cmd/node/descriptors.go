@@ -1,0 +1,43 @@
+package node
+
+import (
+	"kith/cmd/settings"
+	"kith/gateway/files"
+	"kith/gateway/httpapi"
+	"kith/gateway/outbound"
+	"kith/gateway/push"
+	"kith/storage"
+	"kith/storage/objects"
+)
+
+// spareFiles is the number of file descriptors that are not counted one by one: for logs of
+// the store, files that it is writing, listeners, and Go itself.
+const spareFiles = 500
+
+// otherFiles returns how many file descriptors everything except the sockets may need, so
+// that connections of clients can never use these.
+func otherFiles(c settings.Config) (n int) {
+	for name, t := range c.Tenants {
+		n += c.Translating(name).Connections()
+		if c.HasAccounts(name) {
+			n += t.SignIn.Connections()
+		}
+	}
+	for _, a := range c.Assistants {
+		n += a.Connections()
+	}
+	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+}
+
+// depotFiles returns how many file descriptors the depot may need.
+func depotFiles(c settings.Config) (n int) {
+	for _, t := range c.Tenants {
+		if t.Scanner.URL != "" {
+			n += files.MaxScans
+		}
+	}
+	if c.Files.S3.Set() {
+		n += objects.MaxS3Connections
+	}
+	return n + files.Descriptors(c.MaxTransfers())
+}

@@ -1,0 +1,16 @@
+package node
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+func TestARestoredServerSaysWhyItWaitsAndGoesOnWaiting(t *testing.T) {
+	var logged strings.Builder
+	looks := 0
+	settle(func() bool { looks++; return looks == 3 }, 0, slog.New(slog.NewTextHandler(&logged, nil)))
+	if looks != 3 || !strings.Contains(logged.String(), "does not start until") {
+		t.Errorf("it has looked %d times and logged %q, want 3 times and a reason", looks, &logged)
+	}
+}

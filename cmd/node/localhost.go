@@ -1,0 +1,36 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"syscall"
+
+	"kith/gateway/socket"
+)
+
+// reserveLocalhost keeps other users of the machine from listening at [::1] with the port at which people
+// sign in. Browsers try that address first for "localhost", and would send the cookie there. The socket
+// does not listen, so they go on to 127.0.0.1.
+func (n *Node) reserveLocalhost() error {
+	at, err := netip.ParseAddrPort(n.Socket.Addr(socket.HTTP).String())
+	if err != nil || at.Addr().String() != "127.0.0.1" || !slices.ContainsFunc(slices.Collect(maps.Keys(n.Config.Tenants)), n.Config.HasAccounts) {
+		return nil
+	}
+	fd, err := syscall.Socket(syscall.AF_INET6, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return nil // The machine has no IPv6.
+	}
+	syscall.CloseOnExec(fd)
+	err = syscall.Bind(fd, &syscall.SockaddrInet6{Port: int(at.Port()), Addr: netip.IPv6Loopback().As16()})
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return errors.Join(fmt.Errorf("another program uses [::1]:%d, and would get what browsers send to localhost; stop it, or choose another port", at.Port()), syscall.Close(fd))
+	}
+	n.background.Go(func() { // It ends when the node is stopped.
+		<-n.Draining
+		_ = syscall.Close(fd) // Nothing was written.
+	})
+	return nil
+}

@@ -1,0 +1,47 @@
+package node
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
+	const began = 1_000_000
+	for _, c := range []struct {
+		what              string
+		took              time.Duration
+		erased, now, want int64 // seconds after the last purge began
+	}{
+		{"nobody was erased", time.Second, -began, 10, 86400},
+		{"the last purge had it", time.Second, -60, 10, 86400},
+		{"the last purge may have been too early", time.Second, -59, 10, 100},
+		{"a small store", time.Second, 5000, 5001, 5060},
+		{"a large store", time.Minute, 100, 200, 6000},
+		{"a very large store", time.Hour, 100, 4000, 86400},
+		{"the clock was ahead", time.Second, -began, -500, -500},
+	} {
+		p := &purger{every: 24 * time.Hour, began: began, took: c.took, erased: began + c.erased, now: func() time.Time { return time.Unix(began+c.now, 0) }}
+		if got := p.due().Unix() - began; got != c.want {
+			t.Errorf("%s: the next purge is after %d s, want %d", c.what, got, c.want)
+		}
+	}
+}
+
+func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
+	n, _, _ := reloadableNode(t, "")
+	now := time.Now()
+	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, began: now.Unix() - 3600, now: func() time.Time { return now }}
+	first := now.Add(PurgeAfter).Unix()
+	for range 2 {
+		p.hurry()
+		now = now.Add(45 * time.Second)
+	}
+	if due := p.due().Unix(); due != first {
+		t.Errorf("the purge is %d s late", due-first)
+	}
+	p.began = first // It came too early for the second one.
+	if due := p.due().Unix(); due != first+45 {
+		t.Errorf("the next purge is %d s later, want 45", due-first)
+	}
+}

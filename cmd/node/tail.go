@@ -1,0 +1,78 @@
+package node
+
+import (
+	"encoding/json"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/gateway/httpapi"
+	"kith/gateway/wire"
+)
+
+// Tail implements httpapi.Admin.
+func (o Operator) Tail(by string, req httpapi.TailRequest) (result httpapi.TailResult, err error) {
+	names := map[entity.Tenant]string{}
+	for name := range o.Config.Tenants {
+		if number, ok := o.Host.Tenant(name); ok && (req.Tenant == "" || req.Tenant == name) {
+			names[number] = name
+		}
+	}
+	if len(names) == 0 {
+		return result, entity.Errorf(entity.NotFound, "there is no tenant %s", req.Tenant)
+	}
+	q := host.TailQuestion{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
+	if req.Reason != "" {
+		by = httpapi.Sudo(by, req.Sudo)
+		q.Reads = &entity.Inspection{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
+	}
+	t, err := o.Host.Tail(q)
+	if err != nil {
+		return result, err
+	}
+	if t.Recorded {
+		o.Log.Warn("an operator reads the messages of people", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
+	}
+	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.Happening{}}
+	size := 0
+	for _, e := range t.Events {
+		shown, err := eventJSON(e, q.Reads != nil)
+		if size += len(shown); err != nil || size > httpapi.MaxAdminBytes/2 {
+			result.Missed = true
+			break
+		}
+		result.Events = append(result.Events, httpapi.Happening{Tenant: names[e.Ref.Tenant], ConversationID: e.Ref.ID, Event: shown})
+	}
+	return result, nil
+}
+
+// eventJSON returns an event as clients receive it. Without its body it says only what has happened,
+// when, and by whom.
+func eventJSON(e *entity.Event, body bool) ([]byte, error) {
+	if body {
+		return wire.AppendJSON(nil, e.Wire())
+	}
+	return json.Marshal(map[string]any{"type": e.Type.Name, "seq": e.Seq, "at": e.At, "by": e.By})
+}
+
+// Record implements httpapi.Admin.
+func (o Operator) Record(by, tenant, user, what string) (err error) {
+	if tenant == "" {
+		if tenant, err = o.Config.TenantNamed(""); err != nil {
+			return entity.Errorf(entity.Invalid, "%s", err)
+		}
+	}
+	who, err := o.Person(tenant, user)
+	if err != nil {
+		return err
+	}
+	return o.Host.Inspect(entity.Inspection{Operator: by, Tenant: tenant, Reason: what, About: who.Ref().String()})
+}
+
+// Inspections implements httpapi.Admin.
+func (o Operator) Inspections(limit int) ([]entity.Inspection, error) {
+	latest, err := o.Host.Inspections(limit)
+	for i := range latest {
+		latest[i].About = o.Console.Name(latest[i])
+	}
+	return latest, err
+}

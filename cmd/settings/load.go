@@ -1,0 +1,254 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/knadh/koanf/parsers/toml/v2"
+	"github.com/knadh/koanf/v2"
+	gotoml "github.com/pelletier/go-toml/v2"
+)
+
+const (
+	// EnvPrefix begins the names of environment variables. Two underscores stand for a dot:
+	// KITH_LISTEN__WS is listen.ws.
+	EnvPrefix = "KITH_"
+	// envFile has the name of the configuration file, if there is no --config.
+	envFile = EnvPrefix + "CONFIG"
+	// demoTenant is the tenant of a server without a configured one.
+	demoTenant = "demo"
+	// DemoProfile is its profile, and publicProfile if other machines can reach the server,
+	// because "dev" has no rate limits.
+	DemoProfile, publicProfile = "dev", "kaliu"
+	// maxFileBytes bounds the configuration file. 1 MiB: a thousand tenants with all keys of
+	// their policies take 0.9 MB.
+	maxFileBytes = 1 << 20
+)
+
+// EnvToken is the environment variable with the token for commands that call a server.
+const EnvToken = EnvPrefix + "TOKEN"
+
+// Flags are the flags for the configuration. Empty ones were not given.
+type Flags struct {
+	File           string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file in TOML. Default: $$KITH_CONFIG, or none."`
+	DataDir        string   `name:"data-dir" placeholder:"DIR" help:"Folder of the store and of the keys (data_dir; default: data)."`
+	ListenWS       string   `name:"listen-ws" placeholder:"HOST:PORT" help:"Address for WebSocket (listen.ws; default: 127.0.0.1:8000)."`
+	ListenTCP      string   `name:"listen-tcp" placeholder:"HOST:PORT" help:"Address for raw TCP, for Kith's own clients (listen.tcp; default: none)."`
+	ListenHTTP     string   `name:"listen-http" placeholder:"HOST:PORT" help:"Address for HTTP (listen.http; default: that of --listen-ws)."`
+	ListenInternal string   `name:"listen-internal" placeholder:"HOST:PORT" help:"Address for health, metrics and the operator's commands (listen.internal; default: 127.0.0.1:8002)."`
+	LogLevel       string   `name:"log-level" placeholder:"LEVEL" help:"debug, info, warn or error (log.level; default: info)."`
+	Set            []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting except secrets, by its key in the file, for example tenants.demo.policy.edit_window=1h. Can be repeated."`
+}
+
+// Load returns the configuration from the file, the environment (as in os.Environ) and the
+// flags. Its error has a line for each problem.
+func Load(flags Flags, environ []string) (Config, error) {
+	file, err := fileLayer(flags.File, environ)
+	if err != nil {
+		return Config{}, err
+	}
+	given, err := flagLayer(flags)
+	if err != nil {
+		return Config{}, err
+	}
+	return compose(file, envLayer(environ), given)
+}
+
+// compose applies layers to the defaults. Later layers override earlier ones.
+func compose(layers ...layer) (Config, error) {
+	all := koanf.New(".")
+	var errs []error
+	for _, l := range layers {
+		errs = append(errs, l.check()...)
+		if err := all.Load(l, nil); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", l.name, err))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return Config{}, err
+	}
+	merged := layer{name: "configuration", values: all.Raw(), spell: dotted}
+	addDemo(merged.values, profileFor(merged.values))
+	c := Default()
+	c.fit(MemoryOf(os.DirFS("/")))
+	if problems := decode(&c, merged.values); len(problems) > 0 {
+		return Config{}, errors.Join(merged.errors(problems)...)
+	}
+	return c, c.Validate()
+}
+
+// profileFor returns the default profile of the tenant "demo", which depends on whether other
+// machines can reach the server.
+func profileFor(values map[string]any) string {
+	c := Default()
+	decode(&c, map[string]any{"listen": values["listen"]}) // Its problems are reported later.
+	if c.PublicDoor() != "" {
+		return publicProfile
+	}
+	return DemoProfile
+}
+
+// addDemo sets the profile of the tenant "demo", if it has none and there is no other tenant.
+func addDemo(values map[string]any, profile string) {
+	tenants, _ := values["tenants"].(map[string]any)
+	demo, named := tenants[demoTenant].(map[string]any)
+	if len(tenants) > 1 || len(tenants) == 1 && !named {
+		return
+	}
+	if demo == nil {
+		demo = map[string]any{}
+	}
+	if _, ok := demo["profile"]; !ok {
+		demo["profile"] = profile
+	}
+	values["tenants"] = map[string]any{demoTenant: demo}
+}
+
+// A layer is a source of settings. It implements koanf's Provider.
+type layer struct {
+	name   string // for error messages
+	values map[string]any
+	spell  func(key string) string // returns the name of a setting in this source
+}
+
+func (l layer) Read() (map[string]any, error) { return l.values, nil }
+
+func (l layer) ReadBytes() ([]byte, error) { return nil, errors.ErrUnsupported }
+
+// check returns the errors in this layer, with the names of settings that it uses.
+func (l layer) check() []error {
+	var scratch Config
+	return l.errors(decode(&scratch, l.values))
+}
+
+func (l layer) errors(problems []problem) []error {
+	var errs []error
+	for _, p := range problems {
+		text := fmt.Sprintf("%s: %s %s", l.name, l.spell(p.key), p.text)
+		if p.nearest != "" {
+			text += fmt.Sprintf("; did you mean %s?", l.spell(p.nearest))
+		}
+		errs = append(errs, errors.New(text))
+	}
+	return errs
+}
+
+func dotted(key string) string { return key }
+
+// fileLayer reads the configuration file, if one is named.
+func fileLayer(path string, environ []string) (layer, error) {
+	for _, pair := range environ {
+		if value, ok := strings.CutPrefix(pair, envFile+"="); ok && path == "" {
+			path = value
+		}
+	}
+	l := layer{name: path, spell: dotted}
+	if path == "" {
+		return l, nil
+	}
+	text, err := readBounded(path)
+	if err != nil {
+		return l, fmt.Errorf("read the configuration: %w", err)
+	}
+	l.values, err = parse(path, text)
+	return l, err
+}
+
+// parse parses a configuration file. Errors have the position.
+func parse(path string, text []byte) (map[string]any, error) {
+	values, err := toml.Parser().Unmarshal(text)
+	var syntax *gotoml.DecodeError
+	if errors.As(err, &syntax) {
+		row, column := syntax.Position()
+		return nil, fmt.Errorf("%s:%d:%d: %w", path, row, column, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return values, nil
+}
+
+// readBounded reads a file of at most maxFileBytes.
+func readBounded(path string) (text []byte, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	text, err = io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	if err == nil && len(text) > maxFileBytes {
+		err = &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("it is larger than %d bytes", maxFileBytes)}
+	}
+	return text, err
+}
+
+// envLayer is the variables that begin with KITH_. One that is no setting is an
+// error, as a wrong key in the file is: nobody misses a setting by a letter.
+func envLayer(environ []string) layer {
+	l := layer{name: "environment", values: map[string]any{}, spell: envName}
+	environ = slices.Sorted(slices.Values(environ))
+	for _, pair := range environ {
+		name, value, _ := strings.Cut(pair, "=")
+		if key, ours := strings.CutPrefix(name, EnvPrefix); ours && name != envFile && name != EnvToken {
+			insert(l.values, strings.Split(strings.ToLower(key), "__"), value)
+		}
+	}
+	return l
+}
+
+// envName is the variable for a setting.
+func envName(key string) string {
+	return EnvPrefix + strings.ToUpper(strings.ReplaceAll(key, ".", "__"))
+}
+
+// flagLayer is what the flags say; --set first, so that a flag of its own wins.
+func flagLayer(f Flags) (layer, error) {
+	l := layer{name: "flags", values: map[string]any{}, spell: dotted}
+	for _, pair := range f.Set {
+		key, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return l, fmt.Errorf("flags: --set %s has no value; it is --set KEY=VALUE", pair)
+		}
+		if name := key[strings.LastIndexByte(key, '.')+1:]; withoutSecret(name, value) != value {
+			return l, fmt.Errorf("flags: --set %s contains a secret, but everybody on this machine can read command lines; "+
+				"put it in the configuration file, or in the environment variable %s", key, envName(key))
+		}
+		insert(l.values, strings.Split(key, "."), value)
+	}
+	for _, given := range []struct{ key, value string }{
+		{"data_dir", f.DataDir},
+		{"listen.ws", f.ListenWS},
+		{"listen.tcp", f.ListenTCP},
+		{"listen.http", f.ListenHTTP},
+		{"listen.internal", f.ListenInternal},
+		{"log.level", f.LogLevel},
+	} {
+		if given.value != "" {
+			insert(l.values, strings.Split(given.key, "."), given.value)
+		}
+	}
+	return l, nil
+}
+
+// insert puts a value into a tree. If a section and a value have the same key, the value is
+// kept, and decode reports it.
+func insert(tree map[string]any, path []string, value string) {
+	for _, section := range path[:len(path)-1] {
+		next, there := tree[section]
+		if !there {
+			next = map[string]any{}
+			tree[section] = next
+		}
+		below, ok := next.(map[string]any)
+		if !ok {
+			return
+		}
+		tree = below
+	}
+	tree[path[len(path)-1]] = value
+}

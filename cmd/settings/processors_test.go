@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// leadsOutside matches the settings that may name another server.
+var leadsOutside = regexp.MustCompile(`url|server|issuer|endpoint|host|addr|directory|key_file|breached|proxy`)
+
+// nobodyElse has those of them that name nobody who gets people's data, or only complete another one.
+var nobodyElse = regexp.MustCompile(`^tls\.acme_directory$|sign_in\.url$|secret_key_file$|(translator|transcriber|moderation|assistants\.demo)\.key_file$`)
+
+// eachText calls f with the key of each setting that is a text, and with a configuration in which only that is set.
+func eachText(of reflect.Type, key string, build func(reflect.Value) Config, f func(key string, c Config)) {
+	switch of.Kind() {
+	case reflect.String:
+		f(key, build(reflect.ValueOf("https://outside.example.com").Convert(of)))
+	case reflect.Map:
+		eachText(of.Elem(), join(key, "demo"), func(v reflect.Value) Config {
+			m := reflect.MakeMap(of)
+			m.SetMapIndex(reflect.ValueOf("demo"), v)
+			return build(m)
+		}, f)
+	case reflect.Struct:
+		for field := range of.Fields() {
+			if name := field.Tag.Get("koanf"); name != "-" && (name != "" || field.Anonymous) {
+				eachText(field.Type, join(key, name), func(v reflect.Value) Config {
+					s := reflect.New(of).Elem()
+					s.FieldByIndex(field.Index).Set(v)
+					return build(s)
+				}, f)
+			}
+		}
+	}
+}
+
+func TestEverySettingThatNamesAnotherServerIsInTheRegister(t *testing.T) {
+	found := 0
+	eachText(reflect.TypeFor[Config](), "", func(v reflect.Value) Config { return v.Interface().(Config) }, func(key string, c Config) {
+		if !leadsOutside.MatchString(key[strings.LastIndexByte(key, '.')+1:]) || nobodyElse.MatchString(key) {
+			return
+		}
+		tenant := c.Tenants["demo"]
+		tenant.Accounts = kithAccounts
+		c.Tenants = map[string]Tenant{"demo": tenant}
+		if found++; len(c.Parties("demo")) != len(Config{}.Parties("demo"))+1 {
+			t.Errorf("%s adds nobody to the register of processors; see Config.parties", key)
+		}
+	})
+	if found < 15 {
+		t.Errorf("only %d settings were found", found)
+	}
+}
+
+func TestWrongSettingsOfProcessorsAreNamed(t *testing.T) {
+	for setting, want := range map[string]string{
+		"translator.kind=deepl":                    "translator.kind is",
+		"translator.languages=Klingon":             "translator.languages has",
+		"transcriber.model=whisper-1":              "transcriber.url must",
+		"processors.scanner.name=Ltd":              "processors.scanner is nobody",
+		"processors.push_web.privacy=javascript:1": "processors.push_web.privacy must",
+	} {
+		if _, err := Load(Flags{Set: []string{"tenants.demo." + setting}}, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", setting, err, want)
+		}
+	}
+}

@@ -1,0 +1,233 @@
+package settings
+
+import (
+	"encoding"
+	"fmt"
+	"net/url"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+)
+
+// redacted stands for a secret.
+const redacted = "(not shown)"
+
+// A section is a section of the configuration: its own values, then the sections
+// in it, both in the order of their declaration.
+type section struct {
+	key    string // dotted; empty: the top
+	values []setting
+	below  []section
+}
+
+// A setting is one value by its name.
+type setting struct {
+	name  string
+	value reflect.Value
+	field reflect.StructField // not of the keys of a policy
+}
+
+// sectionOf lists what a struct of the configuration holds.
+func sectionOf(v reflect.Value, key string) section {
+	s := section{key: key}
+	if policy, ok := v.Interface().(entity.Policy); ok {
+		for _, k := range policySettings() {
+			s.values = append(s.values, setting{name: k.Name, value: reflect.ValueOf(k.Value(&policy))})
+		}
+		return s
+	}
+	for i := range v.NumField() {
+		f := v.Type().Field(i)
+		name := f.Tag.Get("koanf")
+		switch {
+		case name == "-":
+		case f.Type.Kind() == reflect.Map:
+			for _, one := range slices.SortedFunc(v.Field(i).Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
+				s.below = append(s.below, sectionOf(v.Field(i).MapIndex(one), join(join(key, name), one.String())))
+			}
+		case isSection(f.Type):
+			s.below = append(s.below, sectionOf(v.Field(i), join(key, name)))
+		default:
+			s.values = append(s.values, setting{name, v.Field(i), f})
+		}
+	}
+	return s
+}
+
+// Text is a configuration as a TOML file, without its secrets.
+func Text(c Config) string {
+	var b strings.Builder
+	sectionOf(reflect.ValueOf(c), "").text(&b)
+	return b.String()
+}
+
+func (s section) text(b *strings.Builder) {
+	if s.key != "" && len(s.values) > 0 {
+		fmt.Fprintf(b, "\n[%s]\n", s.key)
+	}
+	for _, v := range s.values {
+		fmt.Fprintf(b, "%s = %s\n", v.name, v.toml())
+	}
+	for _, below := range s.below {
+		below.text(b)
+	}
+}
+
+// Tree is a configuration as JSON has it, without its secrets.
+func Tree(c Config) map[string]any {
+	return sectionOf(reflect.ValueOf(c), "").tree()
+}
+
+func (s section) tree() map[string]any {
+	tree := map[string]any{}
+	for _, v := range s.values {
+		tree[v.name] = v.shown()
+	}
+	for _, below := range s.below {
+		into, path := tree, strings.Split(strings.TrimPrefix(below.key[len(s.key):], "."), ".")
+		for _, name := range path[:len(path)-1] { // tenants
+			next, ok := into[name].(map[string]any)
+			if !ok {
+				next = map[string]any{}
+				into[name] = next
+			}
+			into = next
+		}
+		into[path[len(path)-1]] = below.tree()
+	}
+	return tree
+}
+
+// Flat is every value of a configuration by its dotted key, without its secrets.
+func Flat(c Config) map[string]string {
+	values := map[string]string{}
+	for todo := []section{sectionOf(reflect.ValueOf(c), "")}; len(todo) > 0; todo = todo[1:] {
+		for _, v := range todo[0].values {
+			values[join(todo[0].key, v.name)] = v.toml()
+		}
+		todo = append(todo, todo[0].below...)
+	}
+	return values
+}
+
+// shown is the value as a person writes it in the file: text, a number, true or
+// false, or a list of texts.
+func (s setting) shown() any {
+	switch v := s.value.Interface().(type) {
+	case time.Duration:
+		return DurationText(v)
+	case encoding.TextMarshaler:
+		text, err := v.MarshalText()
+		if err != nil {
+			return err.Error()
+		}
+		return strings.ToLower(string(text))
+	case string:
+		return withoutSecret(s.name, v)
+	case []string:
+		list := []string{}
+		for _, item := range v {
+			list = append(list, withoutSecret(s.name, item))
+		}
+		return list
+	case bool:
+		return v
+	default:
+		return s.value.Int()
+	}
+}
+
+// withoutSecret is a value, unless its name says that it is for nobody's eyes. A
+// URL is shown without its password and its query, which may have a key.
+func withoutSecret(name, value string) string {
+	last := name[strings.LastIndexByte(name, '_')+1:]
+	if value != "" && slices.Contains([]string{"secret", "secrets", "password", "token"}, last) {
+		return redacted
+	}
+	u, err := url.Parse(value)
+	if err != nil || u.Host == "" || u.User == nil && u.RawQuery == "" {
+		return value
+	}
+	if u.User != nil {
+		u.User = url.User("not-shown")
+	}
+	if u.RawQuery != "" {
+		u.RawQuery = "not-shown"
+	}
+	return u.String()
+}
+
+// DurationText is a duration as it is written in the file: the largest unit that
+// leaves no rest.
+func DurationText(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d == entity.Unlimited:
+		return "unlimited"
+	case d == 0:
+		return "0s"
+	}
+	for _, unit := range []struct {
+		length time.Duration
+		name   string
+	}{{day, "d"}, {time.Hour, "h"}, {time.Minute, "m"}, {time.Second, "s"}, {time.Millisecond, "ms"}} {
+		if d%unit.length == 0 {
+			return strconv.FormatInt(int64(d/unit.length), 10) + unit.name
+		}
+	}
+	return d.String()
+}
+
+// toml is the value as the file has it.
+func (s setting) toml() string {
+	switch v := s.shown().(type) {
+	case int64:
+		if isBytes(s.name) {
+			return bytesText(v)
+		}
+		return strconv.FormatInt(v, 10)
+	case string:
+		return tomlString(v)
+	case []string:
+		items := make([]string, len(v))
+		for i, item := range v {
+			items[i] = tomlString(item)
+		}
+		return "[" + strings.Join(items, ", ") + "]"
+	default:
+		return fmt.Sprint(v)
+	}
+}
+
+// bytesText is a size in the largest unit that leaves no rest.
+func bytesText(n int64) string {
+	for _, unit := range slices.Backward(byteUnits) {
+		if n != 0 && n%unit.bytes == 0 {
+			return tomlString(strconv.FormatInt(n/unit.bytes, 10) + unit.suffix)
+		}
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+// tomlString quotes a text as TOML does; its escapes are not all of Go's.
+func tomlString(s string) string {
+	var b strings.Builder
+	b.WriteByte('"')
+	for _, r := range s {
+		switch {
+		case r == '"' || r == '\\':
+			b.WriteByte('\\')
+			b.WriteRune(r)
+		case r < ' ' || r == 0x7f:
+			fmt.Fprintf(&b, "\\u%04X", r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	b.WriteByte('"')
+	return b.String()
+}
