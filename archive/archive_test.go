@@ -42,7 +42,7 @@ func newTown(t *testing.T) *town {
 }
 
 func person(name string) entity.Caller {
-	return entity.Caller{Tenant: 1, User: name, Number: entity.UserNumber(1, name), Device: "phone"}
+	return entity.UserCaller(1, name, "phone")
 }
 
 // do makes a call that must succeed.

@@ -90,7 +90,7 @@ func (m *dialogUser) all(times int, call func(dialog, n int) (user, method strin
 }
 
 func (m *dialogUser) submit(user, method string, req entity.Message, done func(entity.Result)) {
-	caller := entity.Caller{Tenant: m.t, User: user, Number: entity.UserNumber(m.t, user), Device: "phone"}
+	caller := entity.UserCaller(m.t, user, "phone")
 	call, refusal := m.reg.NewCall(m.reg.ByName(method), caller, req)
 	if refusal != nil {
 		m.b.Fatal(refusal)

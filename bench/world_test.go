@@ -255,7 +255,7 @@ type verifier entity.Tenant
 
 func (v verifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	t := entity.Tenant(v)
-	return entity.Caller{Tenant: t, User: token, Number: entity.UserNumber(t, token), Device: "phone"}, auth.Lease{Expires: time.Now().Add(time.Hour)}, nil
+	return entity.UserCaller(t, token, "phone"), auth.Lease{Expires: time.Now().Add(time.Hour)}, nil
 }
 
 // A loop takes the place of a socket event loop: only it uses its connections. It also

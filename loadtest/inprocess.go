@@ -143,7 +143,7 @@ func (s *inProcess) stop() error {
 
 // callAs makes a call for a user, and waits for its reply. The method may be internal.
 func (s *inProcess) callAs(user string, req proto.Message) (proto.Message, error) {
-	call, refused := s.host.Registry.OwnCall(entity.Caller{Tenant: s.tenant, User: user, Number: entity.UserNumber(s.tenant, user), Device: "load"}, req)
+	call, refused := s.host.Registry.OwnCall(entity.UserCaller(s.tenant, user, "load"), req)
 	if refused != nil {
 		return nil, refused
 	}

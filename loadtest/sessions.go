@@ -39,7 +39,7 @@ type plug struct {
 
 // Verify accepts a user id as a token.
 func (b *switchboard) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
-	who := entity.Caller{Tenant: b.tenant, User: user, Number: entity.UserNumber(b.tenant, user), Device: "load"}
+	who := entity.UserCaller(b.tenant, user, "load")
 	return who, auth.Lease{Expires: time.Now().Add(24 * time.Hour)}, nil
 }
 

@@ -26,12 +26,17 @@ const (
 	keyDevice = "key "
 )
 
+// UserCaller returns the caller for a user on one of their devices. Without a device, it is the server that acts for them.
+func UserCaller(t Tenant, user, device string) Caller {
+	return Caller{t, user, UserNumber(t, user), device}
+}
+
 // KeyCaller returns the caller for a server key that acts as a user or, without one, as the tenant.
 func KeyCaller(t Tenant, key, user string) Caller {
 	if user == "" {
 		return Caller{Tenant: t, Number: tenantNumber, Device: keyDevice + key}
 	}
-	return Caller{t, user, UserNumber(t, user), keyDevice + key}
+	return UserCaller(t, user, keyDevice+key)
 }
 
 // IsTenant reports whether a server key makes the call in nobody's name.

@@ -81,7 +81,7 @@ var (
 )
 
 func caller(user string) entity.Caller {
-	return entity.Caller{Tenant: 1, User: user, Number: entity.UserNumber(1, user), Device: "phone"}
+	return entity.UserCaller(1, user, "phone")
 }
 
 // memory is the live entity, or a new one on the store.

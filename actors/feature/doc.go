@@ -90,7 +90,7 @@
 //
 // Whatever leaves the server, or needs more than the rows of one entity, is done by a follower: it
 // gets the events that you name in entity.FollowedBy after they are durable, at least once and in
-// order, and must not delay anybody. package host runs it; gateway/outbound is an example. One follower
+// order, and must not delay anybody. package host runs it; gateway/webhooks is an example. One follower
 // keeps an entity.Index, which queries can read (see search/index.go).
 //
 // Data of a person that the feature does not need for messages requires their consent. Declare

@@ -53,7 +53,7 @@ func newServer(t *testing.T) *server {
 }
 
 func caller(tenant entity.Tenant, user string) entity.Caller {
-	return entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user), Device: "phone"}
+	return entity.UserCaller(tenant, user, "phone")
 }
 
 // try makes a call and returns its reply or its refusal.

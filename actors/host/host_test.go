@@ -66,7 +66,7 @@ func (c *city) stop() {
 
 func (c *city) caller(user string) entity.Caller {
 	t, _ := c.Tenant("acme")
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: "phone"}
+	return entity.UserCaller(t, user, "phone")
 }
 
 func (c *city) call(user string, req entity.Message) *entity.Call {

@@ -218,7 +218,7 @@ func (n *node) tenant(name string) entity.Tenant {
 
 func (n *node) caller(tenant, user string) entity.Caller {
 	t := n.tenant(tenant)
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: "phone"}
+	return entity.UserCaller(t, user, "phone")
 }
 
 // call addresses a request of ann's.

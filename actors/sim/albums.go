@@ -46,7 +46,7 @@ func (d *driver) collect() {
 		}
 		for _, id := range a.fresh {
 			for _, user := range people {
-				who := entity.Caller{Tenant: a.in.Tenant, User: user, Number: entity.UserNumber(a.in.Tenant, user), Device: d.pick(devices...)}
+				who := entity.UserCaller(a.in.Tenant, user, d.pick(devices...))
 				if d.one(2) {
 					d.planOwn(who, &pb.PleadRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
 				}

@@ -75,7 +75,7 @@ func (w *world) directWithAssistant(who entity.Caller) uint64 {
 }
 
 func person(t entity.Tenant, user string) entity.Caller {
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: devices[0]}
+	return entity.UserCaller(t, user, devices[0])
 }
 
 // respond plans an attempt at an answer that is open, or else completes a record.

@@ -222,7 +222,7 @@ func (d *driver) caller(joins bool) entity.Caller {
 			user = d.pick(in...)
 		}
 	}
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}
+	return entity.UserCaller(t, user, d.pick(devices...))
 }
 
 // maxDepth limits the nesting of messages, because a request may be a tree.

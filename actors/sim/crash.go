@@ -227,7 +227,7 @@ func (d *driver) readEverything() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
 		for _, user := range people {
-			viewer := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)}
+			viewer := entity.UserCaller(tenant, user, "")
 			in := map[uint64]pb.Side{}
 			for ref, t := range w.check.oracle.conversations {
 				if ref.Tenant != tenant {

@@ -140,7 +140,7 @@ func (d *driver) plan(user, method string, req proto.Message) {
 }
 
 func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message) {
-	caller := entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}
+	caller := entity.UserCaller(t, user, d.pick(devices...))
 	if c, refused := d.w.reg.NewCall(d.w.reg.ByName(method), caller, req); refused == nil && user != assistant {
 		d.planned = append(d.planned, c)
 	}

@@ -54,7 +54,7 @@ func (d *driver) owner() entity.Caller {
 		panic("sim: a tenant is missing")
 	}
 	user := d.pick(people...)
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: "tablet"}
+	return entity.UserCaller(t, user, "tablet")
 }
 
 // sync requests a page for a device, unless a request is already in progress.
@@ -212,7 +212,7 @@ func (o *oracle) mayReset(ref entity.Ref, owner entity.Caller) bool {
 // floor returns the seq from which a log is complete. The kernel decides when old events are
 // deleted, so the floor is read from the store.
 func (o *oracle) floor(ref entity.Ref, user string) uint64 {
-	viewer := entity.Caller{Tenant: ref.Tenant, User: user, Number: entity.UserNumber(ref.Tenant, user)}
+	viewer := entity.UserCaller(ref.Tenant, user, "")
 	return o.w.reg.Position(o.w.check.durable, ref, viewer, o.w.core.Policy(ref.Tenant), 1).Floor
 }
 

@@ -24,7 +24,7 @@ func (d *driver) erase(steps int) {
 	for _, name := range []string{"east", "west"} {
 		t, _ := w.core.Tenant(name)
 		user := d.pick(people...)
-		who := entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: devices[0]}
+		who := entity.UserCaller(t, user, devices[0])
 		messages := entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool)
 		d.confide(who, messages)
 		d.confideReports(who, messages)
@@ -100,7 +100,7 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	d.submit(who, "Translations.Spend", &pb.SpendTranslationRequest{Amount: 100})
 	for _, other := range people {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
-		them := entity.Caller{Tenant: who.Tenant, User: other, Number: entity.UserNumber(who.Tenant, other), Device: who.Device}
+		them := entity.UserCaller(who.Tenant, other, who.Device)
 		d.submit(them, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: canary})
 		d.submit(who, "Friends.Ask", &pb.AskFriendRequest{UserId: other, Text: canary})
 		d.submit(who, "Directs.Open", &pb.OpenDirectRequest{UserId: other})

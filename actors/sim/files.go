@@ -140,7 +140,7 @@ func (d *driver) shareOn() {
 func (d *driver) open(seq uint64) {
 	ref := d.talk.ref
 	for _, user := range people {
-		if who := (entity.Caller{Tenant: ref.Tenant, User: user, Number: entity.UserNumber(ref.Tenant, user), Device: d.pick(devices...)}); d.talk.present(user) {
+		if who := entity.UserCaller(ref.Tenant, user, d.pick(devices...)); d.talk.present(user) {
 			d.planOwn(who, &pb.OpenableRequest{ConversationId: ref.ID, Seq: seq})
 			d.planOwn(who, &pb.OpenOnceRequest{ConversationId: ref.ID, Seq: seq})
 		}

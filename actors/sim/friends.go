@@ -85,7 +85,7 @@ func (d *driver) compareFriends() {
 		tenant, _ := w.core.Tenant(name)
 		friends, blocked := map[[2]string]bool{}, map[[2]string]bool{}
 		for _, user := range people {
-			caller := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)}
+			caller := entity.UserCaller(tenant, user, "")
 			ask := func(method string, learn func(entity.Result)) {
 				m := w.reg.ByName(method)
 				w.core.Submit(&entity.Call{Method: m, To: caller.Ref(), Caller: caller, Req: m.New()}, learn)

@@ -16,7 +16,7 @@ func (d *driver) guard() {
 		panic("sim: a tenant is missing")
 	}
 	plan := func(user, device, method string, req entity.Message) {
-		caller := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user), Device: device}
+		caller := entity.UserCaller(tenant, user, device)
 		if c, refused := d.w.reg.NewCall(d.w.reg.ByName(method), caller, req); refused == nil {
 			d.planned = append(d.planned, c)
 		}

@@ -118,7 +118,7 @@ func (d *driver) comparePages() {
 					followers = append(followers, other)
 				}
 			}
-			d.compareFollows(entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)}, followed, followers)
+			d.compareFollows(entity.UserCaller(tenant, user, ""), followed, followers)
 		}
 	}
 	d.w.settle()

@@ -18,7 +18,7 @@ func (d *driver) subscribe() {
 		return
 	}
 	t, id, last := d.talk.ref.Tenant, d.talk.ref.ID, d.talk.last("")
-	who := entity.Caller{Tenant: t, User: members[0], Number: entity.UserNumber(t, members[0]), Device: d.pick(devices...)}
+	who := entity.UserCaller(t, members[0], d.pick(devices...))
 	address := &pb.PushAddress{
 		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",
 		P256Dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",

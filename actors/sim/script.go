@@ -326,7 +326,7 @@ func (s *Server) caller(name string) entity.Caller {
 	case device == "key":
 		return entity.KeyCaller(s.tenant, "shop", user)
 	}
-	return entity.Caller{Tenant: s.tenant, User: user, Number: entity.UserNumber(s.tenant, user), Device: device}
+	return entity.UserCaller(s.tenant, user, device)
 }
 
 // call runs a method and delivers its tells.

@@ -17,7 +17,7 @@ var (
 
 func (d *driver) signer(user string) entity.Caller {
 	t, _ := d.w.core.Tenant("east")
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}
+	return entity.UserCaller(t, user, d.pick(devices...))
 }
 
 func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {

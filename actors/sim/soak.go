@@ -158,7 +158,7 @@ func (t *town) day() {
 func (t *town) call(user, method string, req proto.Message) (reply proto.Message) {
 	t.calls++
 	tenant, _ := t.world.core.Tenant("town")
-	caller := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user), Device: []string{"phone", "laptop"}[t.world.rng.IntN(2)]}
+	caller := entity.UserCaller(tenant, user, []string{"phone", "laptop"}[t.world.rng.IntN(2)])
 	if fd := req.ProtoReflect().Descriptor().Fields().ByName("request_id"); fd != nil {
 		req.ProtoReflect().Set(fd, protoreflect.ValueOfString(fmt.Sprint("r", t.calls)))
 	}

@@ -163,7 +163,7 @@ func (d *driver) rule() {
 
 func (d *driver) planOneOf(user string, reqs ...proto.Message) {
 	t := d.talk.ref.Tenant
-	d.planOwn(entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: d.pick(devices...)}, reqs[d.w.rng.IntN(len(reqs))])
+	d.planOwn(entity.UserCaller(t, user, d.pick(devices...)), reqs[d.w.rng.IntN(len(reqs))])
 }
 
 // choose makes the next calls be about one of some conversations that has members, if there is one.
@@ -207,7 +207,7 @@ func (d *driver) peekAt(post uint64, do func(*entity.Call)) {
 }
 
 func (t *talk) as(user string) entity.Caller {
-	return entity.Caller{Tenant: t.ref.Tenant, User: user, Number: entity.UserNumber(t.ref.Tenant, user), Device: devices[0]}
+	return entity.UserCaller(t.ref.Tenant, user, devices[0])
 }
 
 func (t *talk) queries(post uint64) []proto.Message {
@@ -245,7 +245,7 @@ func (d *driver) compareTribes() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
 		for _, user := range people {
-			me := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user)}
+			me := entity.UserCaller(tenant, user, "")
 			d.compareOwnTribes(all, me)
 			d.browse(me)
 		}

@@ -90,7 +90,7 @@ func (s *served) echoingHook(t *testing.T) {
 		http.Error(w, string(body), http.StatusBadGateway)
 	}))
 	t.Cleanup(hook.Close)
-	_, err := s.Outbound.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
+	_, err := s.Webhooks.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
 	must(t, err)
 }
 

@@ -16,7 +16,7 @@ import (
 // openDesk lets people sign in.
 func (n *Node) openDesk() error {
 	n.Desk = signin.New(signin.Deps{
-		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Steady: steady, Post: n.Outbound.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
+		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Steady: steady, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
 	})
 	if err := n.setAccounts(n.Config); err != nil {
 		return fmt.Errorf("sign-in: %w", err)

@@ -4,8 +4,8 @@ import (
 	"kith/cmd/settings"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
-	"kith/gateway/outbound"
 	"kith/gateway/push"
+	"kith/gateway/webhooks"
 	"kith/storage"
 	"kith/storage/objects"
 )
@@ -26,7 +26,7 @@ func otherFiles(c settings.Config) (n int) {
 	for _, a := range c.Assistants {
 		n += a.Connections()
 	}
-	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + outbound.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
 // depotFiles returns how many file descriptors the depot may need.

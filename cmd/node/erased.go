@@ -17,7 +17,7 @@ import (
 	"kith/actors/pb"
 	"kith/cmd/datadir"
 	"kith/gateway/httpapi"
-	"kith/gateway/outbound"
+	"kith/gateway/webhooks"
 	"kith/storage"
 )
 
@@ -27,7 +27,7 @@ import (
 // All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
 // asked again faster than they were answered.
 type erasureList struct {
-	webhooks      *outbound.Worker
+	webhooks      *webhooks.Worker
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
 	purger        *purger

@@ -34,7 +34,7 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 	n.Depot, err = files.New(files.Deps{
 		Registry: registry, Store: store, Dir: filepath.Join(n.Config.FilesDir(), datadir.Uploads), MaxTransfers: n.Config.MaxTransfers(),
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
-		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Outbound.Post, Log: n.Log, Metrics: n.Metrics,
+		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 	})
 	return err
 }
@@ -45,7 +45,7 @@ type backend struct {
 	depot *files.Depot
 }
 
-// Submit implements session.Backend and httpapi.Submitter.
+// Submit implements session.Backend and inward.Submitter.
 func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 	req, begins := c.Req.(*pb.BeginFileRequest)
 	if !begins {

@@ -36,12 +36,12 @@ import (
 	"kith/gateway/httpapi"
 	"kith/gateway/limit"
 	"kith/gateway/monitor"
-	"kith/gateway/outbound"
 	"kith/gateway/push"
 	"kith/gateway/session"
 	"kith/gateway/signin"
 	"kith/gateway/socket"
 	"kith/gateway/translate"
+	"kith/gateway/webhooks"
 	"kith/gateway/wire"
 	"kith/storage"
 	"kith/web"
@@ -84,7 +84,7 @@ type Node struct {
 	requests     *limit.Requests // the budgets of users, over HTTP and WebSocket together
 
 	// Those who follow the journal.
-	Outbound *outbound.Worker
+	Webhooks *webhooks.Worker
 	push     *push.Worker
 	assist   *assist.Worker
 
@@ -163,7 +163,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	if err != nil {
 		return nil, err
 	}
-	n.Outbound, err = outbound.New(outbound.Config{Registry: registry, Webhooks: hooks, Version: Version, Log: log, Metrics: n.Metrics, SignedAt: n.likelyTime})
+	n.Webhooks, err = webhooks.New(webhooks.Config{Registry: registry, Webhooks: hooks, Version: Version, Log: log, Metrics: n.Metrics, SignedAt: n.likelyTime})
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 		return nil, err
 	}
 	n.purger = newPurger(config, n.DB, n.purgeIndex, log)
-	n.Erasures = &erasureList{webhooks: n.Outbound, data: config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: log}
+	n.Erasures = &erasureList{webhooks: n.Webhooks, data: config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: log}
 	n.Host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.DB, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,
 		Followers: n.followers(), Index: n.indexStore(),
@@ -183,12 +183,12 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	if err != nil {
 		return nil, err
 	}
-	deliver := n.Outbound.Defer() // Events that wait may be of people who are erased again.
+	deliver := n.Webhooks.Defer() // Events that wait may be of people who are erased again.
 	if err = n.wire(registry, hub); err == nil {
 		err = n.eraseAgain()
 	}
 	if err != nil {
-		n.Outbound.Stop(context.Background())
+		n.Webhooks.Stop(context.Background())
 		n.assist.Stop()
 		n.Depot.Stop()
 		return nil, errors.Join(err, n.Host.Stop(context.Background()))
@@ -280,7 +280,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if box := n.Config.Mailbox; box != nil {
 		n.Door.ShowHere(signin.MailboxPath, box.Text)
 	}
-	if err := n.Outbound.Serve(n.Host); err != nil {
+	if err := n.Webhooks.Serve(n.Host); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
 	n.Depot.Serve(n.Host, n.scannerLink)
@@ -316,7 +316,7 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 
 // followers returns all followers of the journal, by name.
 func (n *Node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{outbound.Follower: n.Outbound, push.Follower: n.push, assist.Follower: n.assist}
+	all := map[string]host.Follower{webhooks.Follower: n.Webhooks, push.Follower: n.push, assist.Follower: n.assist}
 	for name, f := range n.Depot.Followers() {
 		all[name] = f
 	}
@@ -426,7 +426,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	closed := errors.Join(n.Door.Shutdown(doors), <-sockets)
 	n.assist.Stop()
 	n.push.Stop(ctx)
-	n.Outbound.Stop(ctx) // Before the host, which stores the results of its attempts.
+	n.Webhooks.Stop(ctx) // Before the host, which stores the results of its attempts.
 	n.background.Wait()
 	return errors.Join(
 		closed,

@@ -48,7 +48,7 @@ func (o Operator) Person(tenant, user string) (who entity.Caller, err error) {
 	if !entity.ValidUserID(user) {
 		return who, entity.Errorf(entity.Invalid, "user id: %s", entity.UserIDRule)
 	}
-	return entity.Caller{Tenant: number, User: user, Number: entity.UserNumber(number, user)}, nil
+	return entity.UserCaller(number, user, ""), nil
 }
 
 // noMark is the name of MARK_UNSPECIFIED for operators.
@@ -65,7 +65,7 @@ func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 	if !ok && req.Mark != noMark {
 		return "", entity.Errorf(entity.Invalid, "there is no mark %q: choose verified, staff, scam, fake or none", req.Mark)
 	}
-	who := entity.Caller{Tenant: tenant, User: req.User, Number: entity.UserNumber(tenant, req.User)}
+	who := entity.UserCaller(tenant, req.User, "")
 	reply, err := o.CallAs(who, "Marks.Set", &pb.SetMarkRequest{UserId: req.User, Mark: pb.Mark(mark), Reason: req.Reason})
 	if err != nil {
 		return "", err

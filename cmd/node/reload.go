@@ -201,7 +201,7 @@ func (n *Node) reloadWebhooks(config settings.Config) {
 		if hook.Check != n.Config.Tenants[name].Webhook.Check {
 			continue
 		}
-		changed, err := n.Outbound.Change(name, hook)
+		changed, err := n.Webhooks.Change(name, hook)
 		if err == nil {
 			n.inForce.change(name, func(is *settings.Tenant) { is.Webhook, is.Processors = hook, config.Tenants[name].Processors })
 		}

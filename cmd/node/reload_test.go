@@ -297,7 +297,7 @@ func TestAReloadAddsAndRemovesWebhooks(t *testing.T) {
 		must(t, os.WriteFile(file, []byte(c.config), 0o600))
 		n.Reload()
 		log.await(t, c.says)
-		if got := n.Outbound.Wants(number); got != c.wants {
+		if got := n.Webhooks.Wants(number); got != c.wants {
 			t.Errorf("after %q, events are wanted: %v", c.says, got)
 		}
 	}

@@ -85,7 +85,7 @@ func (a *answer) begin(ctx context.Context) bool {
 		return false
 	}
 	a.begun, a.assistant = begun, a.w.Assistant(a.in.Tenant, begun.Assistant)
-	a.asker = entity.Caller{Tenant: a.in.Tenant, User: begun.Asker, Number: entity.UserNumber(a.in.Tenant, begun.Asker)}
+	a.asker = entity.UserCaller(a.in.Tenant, begun.Asker, "")
 	a.text.Reset()
 	a.written, a.offset = 0, 0
 	return a.assistant != nil

@@ -24,8 +24,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/inward"
 	"kith/gateway/models"
-	"kith/gateway/outbound"
 	"kith/gateway/review"
 )
 
@@ -49,7 +49,7 @@ type Deps struct {
 
 // A Node executes calls. host.Host is one.
 type Node interface {
-	outbound.Node
+	inward.Node
 	Now() time.Time
 }
 
@@ -267,22 +267,9 @@ const (
 // call makes a call of the server, and returns its reply.
 func call[Resp proto.Message](ctx context.Context, w *Worker, caller entity.Caller, req proto.Message) (reply Resp, err error) {
 	for try := 1; ; try++ {
-		c, refusal := w.deps.Registry.OwnCall(caller, req)
-		if refusal != nil {
-			return reply, refusal
-		}
-		result := make(chan entity.Result, 1) // There is exactly one.
-		w.node.Submit(c, func(r entity.Result) { result <- r })
-		select {
-		case <-ctx.Done():
-			return reply, ctx.Err()
-		case r := <-result:
-			if r.Err == nil {
-				return r.Reply.(Resp), nil
-			}
-			if r.Err.Code != entity.Overloaded || try == maxTries || !pause(ctx, tryPause) {
-				return reply, r.Err
-			}
+		reply, err = inward.Call[Resp](ctx, w.node, w.deps.Registry, caller, req)
+		if refusal, ok := errors.AsType[*entity.Error](err); !ok || refusal.Code != entity.Overloaded || try == maxTries || !pause(ctx, tryPause) {
+			return reply, err
 		}
 	}
 }

@@ -406,7 +406,7 @@ func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 		return none, unauthorized("the token's claim device is missing or not a device: %s", entity.DeviceRule)
 	}
 
-	return entity.Caller{Tenant: t.Number, User: user, Number: entity.UserNumber(t.Number, user), Device: device}, nil
+	return entity.UserCaller(t.Number, user, device), nil
 }
 
 // hasAudience reports whether a claim "aud", which is a text or a list of texts, contains

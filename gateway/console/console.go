@@ -11,8 +11,8 @@ import (
 	"kith/actors/host"
 	"kith/gateway/httpapi"
 	"kith/gateway/monitor"
-	"kith/gateway/outbound"
 	"kith/gateway/signin"
+	"kith/gateway/webhooks"
 )
 
 // A Server is what does not change while a server runs.
@@ -42,7 +42,7 @@ type Console struct {
 	Notices   func() []monitor.Notice // about the process
 	Monitor   *monitor.Monitor
 	Log       *monitor.Log
-	Webhooks  *outbound.Worker
+	Webhooks  *webhooks.Worker
 	BackupDir string
 	Settings  func() []Setting
 	Mailbox   *signin.Mailbox // may be nil

@@ -4,20 +4,20 @@ import (
 	"slices"
 
 	"kith/actors/entity"
-	"kith/gateway/outbound"
+	"kith/gateway/webhooks"
 )
 
 type webhook struct {
 	Configured bool `json:"configured"`
 	Waiting    int  `json:"waiting"` // conversations with events that are not delivered yet
-	outbound.Status
+	webhooks.Status
 }
 
 func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
 	t, err := c.tenant(operator, req)
 	if err == nil {
 		w.Status, w.Configured = c.Webhooks.Status(t.number)
-		w.Waiting = len(c.Host.Owed(outbound.Follower, t.number, false))
+		w.Waiting = len(c.Host.Owed(webhooks.Follower, t.number, false))
 	}
 	return w, err
 }
@@ -37,12 +37,12 @@ func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
 	}
 	status, _ := c.Webhooks.Status(t.number)
 	named := req.ConversationID != 0
-	if named && !slices.ContainsFunc(status.Attempts, func(a outbound.Attempt) bool { return a.ConversationID == req.ConversationID && a.Seq == req.Seq }) {
+	if named && !slices.ContainsFunc(status.Attempts, func(a webhooks.Attempt) bool { return a.ConversationID == req.ConversationID && a.Seq == req.Seq }) {
 		return none{}, entity.Errorf(entity.NotFound, "this event is not among the latest attempts any more")
 	}
 	c.Webhooks.Resume(t.number)
 	event := entity.Entry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
-	if owed := c.Host.Owed(outbound.Follower, t.number, true); named && !slices.Contains(owed, event) {
+	if owed := c.Host.Owed(webhooks.Follower, t.number, true); named && !slices.Contains(owed, event) {
 		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
 	}
 	return none{}, nil

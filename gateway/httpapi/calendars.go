@@ -8,6 +8,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/limit"
@@ -21,14 +22,14 @@ var calendarRate = limit.Rate{Each: 30 * time.Second, Burst: 20}
 // A subscriber is a program that asks for a calendar.
 type subscriber struct {
 	from     netip.Prefix
-	calendar entity.CalendarAddress
+	calendar conversation.CalendarAddress
 }
 
 // addCalendars adds the route of all calendars. Their paths are secrets, so they need no token. clients returns where
 // tenants have the web client, for links to it; nil: it is not served.
 func (d *Door) addCalendars(clients func() []Site) {
 	buckets := limit.NewBuckets[subscriber]()
-	d.addRoute(entity.CalendarPath, "calendar", func(x *exchange) *problem {
+	d.addRoute(conversation.CalendarPath, "calendar", func(x *exchange) *problem {
 		address, owner, p := d.calendarOf(x, buckets)
 		if p != nil {
 			return p
@@ -49,10 +50,10 @@ func (d *Door) addCalendars(clients func() []Site) {
 }
 
 // calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
-func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address entity.CalendarAddress, owner entity.Caller, p *problem) {
-	address, ok := entity.ParseCalendarPath(entity.CalendarPath + x.last())
+func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
+	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.last())
 	owner = limit.Stranger(address.Owner.Tenant, d.client(x))
-	reply, p := proto.Message(nil), refusal(entity.NoCalendar())
+	reply, p := proto.Message(nil), refusal(conversation.NoCalendar())
 	if ok && d.policy(owner.Tenant) != nil {
 		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Proof[:]})
 	}

@@ -12,11 +12,6 @@ import (
 	"kith/gateway/limit"
 )
 
-// A Submitter runs calls. Submit never blocks, and calls done exactly once.
-type Submitter interface {
-	Submit(c *entity.Call, done func(entity.Result))
-}
-
 // called turns the request into a call and the call's result into the response.
 func (d *Door) called(x *exchange) *problem {
 	in, out, p := negotiate(&x.ctx.Request.Header, len(x.body))

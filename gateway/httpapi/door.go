@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/files"
+	"kith/gateway/inward"
 	"kith/gateway/limit"
 	"kith/gateway/processors"
 )
@@ -25,7 +26,7 @@ import (
 // Deps are the dependencies of a Door. All of them but those from Page on are required.
 type Deps struct {
 	Registry  *entity.Registry
-	Submitter Submitter
+	Submitter inward.Submitter
 	Desk      Desk                                    // for the services that are not in Desks
 	Tenant    func(name string) (entity.Tenant, bool) // for server keys
 	Tokens    Verifier                                // cached: it is called for every request
@@ -50,7 +51,7 @@ type Deps struct {
 type Door struct {
 	cfg       Config
 	registry  *entity.Registry
-	submitter Submitter
+	submitter inward.Submitter
 	desk      Desk
 	desks     map[string]Desk
 	tenant    func(name string) (entity.Tenant, bool)

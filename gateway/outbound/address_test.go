@@ -1,11 +1,7 @@
 package outbound
 
 import (
-	"fmt"
-	"net"
-	"net/http/httptest"
 	"net/netip"
-	"strings"
 	"testing"
 )
 
@@ -41,61 +37,4 @@ func TestOnlyTheInternetIsPublic(t *testing.T) {
 			t.Errorf("public(%s) = %v, want %v", c.address, got, c.want)
 		}
 	}
-}
-
-// However a URL writes the address of this machine, even as a name that resolves to it, it
-// is refused.
-func TestAURLCannotLeadToThisMachine(t *testing.T) {
-	connections := make(chan net.Conn, 100)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := httptest.NewUnstartedServer(status(200))
-	s.Listener.Close()
-	s.Listener = &countingListener{listener, connections}
-	s.Start()
-	t.Cleanup(s.Close)
-	_, port, err := net.SplitHostPort(listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := []string{
-		"127.0.0.1", "localhost", "localhost.", "127.1", "127.0.1", "2130706433", "0x7f000001", "0x7f.0.0.1", "0177.0.0.1", "017700000001",
-		"0", "0.0.0.0", "[::]", "[::1]", "[::ffff:127.0.0.1]", "[::ffff:7f00:1]", "[::127.0.0.1]", "[64:ff9b::7f00:1]", "[2002:7f00:1::]",
-	}
-	for _, name := range names {
-		t.Run(name, func(t *testing.T) {
-			w := serving(t, map[string]Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
-			w.endpoints["acme"].url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
-			w.says(1, "hello")
-			if err := w.perform(1, 1); err == nil {
-				t.Error("the event was delivered")
-			} else if strings.Contains(err.Error(), "canary") {
-				t.Errorf("the error contains the URL: %v", err)
-			}
-			if len(connections) > 0 {
-				t.Error("a connection was made")
-			}
-		})
-	}
-	w := serving(t, map[string]Webhook{"acme": local("http://localhost:" + port)})
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err != nil || len(connections) != 1 {
-		t.Errorf("to a private address that is allowed: %v, %d connections; want one", err, len(connections))
-	}
-}
-
-// A countingListener records every connection.
-type countingListener struct {
-	net.Listener
-	accepted chan net.Conn
-}
-
-func (l *countingListener) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
-	if err == nil {
-		l.accepted <- c
-	}
-	return c, err
 }

@@ -4,9 +4,12 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
@@ -116,4 +119,36 @@ func (w Webhook) signers() ([]*signer.Webhook, error) {
 		all = append(all, one)
 	}
 	return all, nil
+}
+
+// The values of Webhook.Check.
+const (
+	checkAccept = "accept"
+	checkRefuse = "refuse"
+)
+
+// Checks reports whether the webhook checks messages before they are accepted, and whether a
+// message is refused if the webhook does not answer.
+func (w Webhook) Checks() (asked, required bool) {
+	return w.Set() && w.Check != "", w.Check == checkRefuse
+}
+
+// Sign adds the headers of Standard Webhooks, with which a receiver checks a request.
+func (w Webhook) Sign(h http.Header, id string, now time.Time, body []byte) error {
+	signers, err := w.signers()
+	if err != nil {
+		return err
+	}
+	var signatures []string
+	for _, s := range signers {
+		signature, err := s.Sign(id, now, body)
+		if err != nil {
+			return fmt.Errorf("sign the delivery: %w", err)
+		}
+		signatures = append(signatures, signature)
+	}
+	h.Set(signer.HeaderWebhookID, id)
+	h.Set(signer.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
+	h.Set(signer.HeaderWebhookSignature, strings.Join(signatures, " "))
+	return nil
 }

@@ -2,9 +2,14 @@ package outbound
 
 import (
 	"bytes"
+	"encoding/base64"
 	"strings"
 	"testing"
 )
+
+var firstKey, secondKey = bytes.Repeat([]byte("first"), 6), bytes.Repeat([]byte("second"), 6)
+
+func secret(key []byte) string { return secretPrefix + base64.StdEncoding.EncodeToString(key) }
 
 func TestValidateSaysWhatIsWrong(t *testing.T) {
 	good := Webhook{URL: "https://example.com/hook?key=canary", Secret: secret(firstKey)}

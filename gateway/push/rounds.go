@@ -1,12 +1,14 @@
 package push
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/inward"
 )
 
 const (
@@ -128,7 +130,7 @@ func (w *Worker) ended(l *line, events int) {
 
 func transient(err error) bool {
 	refusal, ok := errors.AsType[*entity.Error](err)
-	return ok && refusal.Code == entity.Overloaded || errors.Is(err, errStopping)
+	return ok && refusal.Code == entity.Overloaded || errors.Is(err, context.Canceled)
 }
 
 func newsOf(events []event) *pb.PushNews {
@@ -164,7 +166,7 @@ func (w *Worker) tellMembers(of entity.Ref, news *pb.PushNews) error {
 
 // tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
 func (w *Worker) tellPage(of entity.Ref, news *pb.PushNews, users []string) (failure error) {
-	results := make([]<-chan entity.Result, len(users))
+	results := make([]inward.Pending, len(users))
 	for i, user := range users {
 		results[i] = w.start(of.Tenant, user, &pb.OwePushRequest{ConversationId: of.ID, News: news})
 	}

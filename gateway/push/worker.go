@@ -3,7 +3,6 @@ package push
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/inward"
 	"kith/gateway/outbound"
 	"kith/policies"
 )
@@ -49,7 +49,7 @@ type Worker struct {
 	byName     map[string]*tenant
 	words      map[string]func(string) string // by language
 	sentType   uint32                         // the number of MessageSent
-	node       outbound.Node                  // set by Serve
+	node       inward.Node                    // set by Serve
 	inFlight   slots
 	ready      chan *line // lines whose round can begin; each has an event, so there is always room
 	attemptFor time.Duration
@@ -110,7 +110,7 @@ func New(deps Deps) (*Worker, error) {
 }
 
 // Serve begins to send. Call it once.
-func (w *Worker) Serve(node outbound.Node) {
+func (w *Worker) Serve(node inward.Node) {
 	tenants := map[entity.Tenant]*tenant{}
 	for name, t := range w.byName {
 		if number, ok := node.Tenant(name); ok {
@@ -136,32 +136,16 @@ func (w *Worker) Stop(ctx context.Context) {
 	w.net.close()
 }
 
-// start makes a call of the server, as a user or, without one, in nobody's name. The channel gets its result.
-func (w *Worker) start(t entity.Tenant, user string, req proto.Message) <-chan entity.Result {
-	result := make(chan entity.Result, 1) // There is exactly one.
+// start makes a call of the server, as a user or, without one, in nobody's name.
+func (w *Worker) start(t entity.Tenant, user string, req proto.Message) inward.Pending {
 	caller := entity.Caller{Tenant: t}
 	if user != "" {
-		caller.User, caller.Number = user, entity.UserNumber(t, user)
+		caller = entity.UserCaller(t, user, "")
 	}
-	if call, refusal := w.deps.Registry.OwnCall(caller, req); refusal != nil {
-		result <- entity.Result{Err: refusal}
-	} else {
-		w.node.Submit(call, func(r entity.Result) { result <- r })
-	}
-	return result
+	return inward.Start(w.node, w.deps.Registry, caller, req)
 }
 
-var errStopping = errors.New("the server is shutting down")
-
 // await returns the reply of a call.
-func await[Resp proto.Message](w *Worker, result <-chan entity.Result) (reply Resp, err error) {
-	select {
-	case <-w.attempting.Done():
-		return reply, errStopping
-	case r := <-result:
-		if r.Err != nil {
-			return reply, r.Err
-		}
-		return r.Reply.(Resp), nil
-	}
+func await[Resp proto.Message](w *Worker, call inward.Pending) (Resp, error) {
+	return inward.Await[Resp](w.attempting, call)
 }

@@ -136,7 +136,7 @@ func (w *world) call(who string, req proto.Message) proto.Message {
 	if !other {
 		device = "phone"
 	}
-	c, refused := w.reg.OwnCall(entity.Caller{Tenant: w.tenant, User: user, Number: entity.UserNumber(w.tenant, user), Device: device}, req)
+	c, refused := w.reg.OwnCall(entity.UserCaller(w.tenant, user, device), req)
 	if refused != nil {
 		w.t.Fatal(refused)
 	}
@@ -215,7 +215,7 @@ func valueOf(m prometheus.Metric) float64 {
 // queue returns what a user's phone shows and is owed.
 func (w *world) queue(user string) (q *pb.PushQueue) {
 	w.t.Helper()
-	who := entity.Caller{Tenant: w.tenant, User: user, Number: entity.UserNumber(w.tenant, user)}
+	who := entity.UserCaller(w.tenant, user, "")
 	if err := w.host.Look(who, func(v *entity.View) { q = entity.TableBy[pb.PushQueueKey]().Edit(v, pb.PushQueueKey{Device: "phone"}) }); err != nil {
 		w.t.Fatal(err)
 	}

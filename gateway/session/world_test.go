@@ -84,7 +84,7 @@ func (w *world) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) 
 }
 
 func caller(t entity.Tenant, user, device string) entity.Caller {
-	return entity.Caller{Tenant: t, User: user, Number: entity.UserNumber(t, user), Device: device}
+	return entity.UserCaller(t, user, device)
 }
 
 func (w *world) Policy(t entity.Tenant) *entity.Policy {

@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -27,6 +28,7 @@ import (
 	"kith/actors/pb"
 	"kith/actors/user"
 	"kith/gateway/httpapi"
+	"kith/gateway/inward"
 	"kith/gateway/outbound"
 )
 
@@ -42,7 +44,7 @@ const (
 
 // A Node runs calls. host.Host is one.
 type Node interface {
-	Submit(call *entity.Call, done func(entity.Result))
+	inward.Submitter
 	Now() time.Time
 }
 
@@ -262,26 +264,16 @@ func (v *visit) as(userID string) entity.Caller {
 	if userID == "" {
 		return entity.Caller{Tenant: v.Number, Device: v.device}
 	}
-	return entity.Caller{Tenant: v.Number, User: userID, Number: entity.UserNumber(v.Number, userID), Device: v.device}
+	return entity.UserCaller(v.Number, userID, v.device)
 }
 
 // call calls an entity, and waits until the result is durable.
-func call[Resp proto.Message](v *visit, as entity.Caller, req proto.Message) (resp Resp, err error) {
-	c, refused := v.Registry.OwnCall(as, req)
-	if refused != nil {
-		return resp, refused
+func call[Resp proto.Message](v *visit, as entity.Caller, req proto.Message) (Resp, error) {
+	resp, err := inward.Call[Resp](v.ctx, v.Node, v.Registry, as, req)
+	if err != nil && errors.Is(err, v.ctx.Err()) {
+		err = entity.Errorf(entity.Unknown, "there was no answer in time; send the same request again")
 	}
-	done := make(chan entity.Result, 1) // After a timeout, nobody receives the result.
-	v.Node.Submit(c, func(r entity.Result) { done <- r })
-	select {
-	case r := <-done:
-		if r.Err != nil {
-			return resp, r.Err
-		}
-		return r.Reply.(Resp), nil
-	case <-v.ctx.Done():
-		return resp, entity.Errorf(entity.Unknown, "there was no answer in time; send the same request again")
-	}
+	return resp, err
 }
 
 // An outside is another server, with the places of those who wait for it.

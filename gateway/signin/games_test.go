@@ -235,7 +235,7 @@ func (g *game) usesUpCodes(c *pb.Credential) {
 
 // look returns what the server knows of an account.
 func (w *world) look(user string) *pb.LookAtLoginResponse {
-	who := entity.Caller{Tenant: 1, User: user, Number: entity.UserNumber(1, user), Device: "observer"}
+	who := entity.UserCaller(1, user, "observer")
 	resp, err := call[*pb.LookAtLoginResponse](&visit{Desk: w.Desk, ctx: w.t.Context()}, who, &pb.LookAtLoginRequest{})
 	must(w.t, err)
 	return resp
@@ -286,7 +286,7 @@ func (a *app) proves(name string) *pb.Proof {
 
 func (a *app) directly(req proto.Message) error {
 	is := a.claims()
-	who := entity.Caller{Tenant: 1, User: is.User, Number: entity.UserNumber(1, is.User), Device: is.Device}
+	who := entity.UserCaller(1, is.User, is.Device)
 	_, err := call[proto.Message](&visit{Desk: a.Desk, ctx: a.t.Context()}, who, req)
 	return err
 }

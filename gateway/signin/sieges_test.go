@@ -134,7 +134,7 @@ func (s *siege) proof(c *pb.Credential) *pb.Proved {
 }
 
 func (s *siege) asks(device string, req proto.Message) (proto.Message, error) {
-	who := entity.Caller{Tenant: 1, User: s.user, Number: entity.UserNumber(1, s.user), Device: device}
+	who := entity.UserCaller(1, s.user, device)
 	reply, err := call[proto.Message](&visit{Desk: s.Desk, ctx: s.t.Context()}, who, req)
 	if err == nil {
 		s.story = append(s.story, fmt.Sprintf("%s %s %T %v: %v", s.Now().Format("02 15:04"), device, req, req, reply))

@@ -380,7 +380,7 @@ func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
 	eve := w.stranger(1).signIn(annMail)
 	for a, want := range map[*app]bool{ann: true, eve: false} {
 		v := &visit{Desk: w.Desk, ctx: t.Context()}
-		who := entity.Caller{Tenant: 1, User: a.tokens.UserId, Number: entity.UserNumber(1, a.tokens.UserId), Device: a.claims().Device}
+		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
 		if _, err := call[proto.Message](v, who, &pb.TakeExportRequest{}); err == nil != want {
 			t.Errorf("the download: %v, want that it works: %v", err, want)
 		}

@@ -27,6 +27,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/gateway/outbound"
+	"kith/gateway/webhooks"
 )
 
 const (
@@ -62,7 +63,7 @@ func newWorld(t *testing.T, keys ...any) *world {
 	}
 	reg, err := entity.New(feature.All...)
 	must(t, err)
-	hooks, err := outbound.New(outbound.Config{Registry: reg, Metrics: prometheus.NewRegistry()})
+	hooks, err := webhooks.New(webhooks.Config{Registry: reg, Metrics: prometheus.NewRegistry()})
 	must(t, err)
 	_, key, err := ed25519.GenerateKey(nil)
 	must(t, err)
@@ -142,7 +143,7 @@ func (a *app) try(req proto.Message) (proto.Message, error) {
 	v := &visit{Desk: a.Desk, ctx: a.t.Context(), Visit: &httpapi.Visit{From: a.from, Cookie: func(string) string { return "" }}}
 	if !m.Open {
 		claims := a.claims()
-		v.Caller = entity.Caller{Tenant: 1, User: claims.User, Number: entity.UserNumber(1, claims.User), Device: claims.Device}
+		v.Caller = entity.UserCaller(1, claims.User, claims.Device)
 		if _, err := call[proto.Message](v, v.Caller, &pb.ConnectDeviceRequest{IssuedAt: claims.IssuedAt}); err != nil {
 			return nil, err
 		}

@@ -119,7 +119,7 @@ func (w *world) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) 
 	if token == "" {
 		return entity.Caller{}, auth.Lease{}, entity.Errorf(entity.Unauthorized, "there is no token")
 	}
-	c := entity.Caller{Tenant: 1, User: token, Number: entity.UserNumber(1, token), Device: "phone"}
+	c := entity.UserCaller(1, token, "phone")
 	return c, auth.Lease{Expires: w.now().Add(time.Hour)}, nil
 }
 

@@ -27,6 +27,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
+	"kith/gateway/inward"
 	"kith/gateway/models"
 	"kith/gateway/processors"
 )
@@ -42,15 +43,10 @@ const (
 	turnTime, callTime = 10 * time.Second, 10 * time.Second
 )
 
-// A Node runs calls. host.Host is one.
-type Node interface {
-	Submit(call *entity.Call, done func(entity.Result))
-}
-
 // Deps are the dependencies of a Desk.
 type Deps struct {
 	Registry *entity.Registry
-	Node     Node
+	Node     inward.Submitter
 	Depot    *files.Depot
 	Register func(entity.Tenant) processors.Register
 	Steady   func() time.Time
@@ -286,22 +282,10 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 	return unspent{failed}
 }
 
-func call[Resp proto.Message](v *visit, req proto.Message) (resp Resp, err error) {
-	c, refused := v.Registry.OwnCall(v.caller, req)
-	if refused != nil {
-		return resp, refused
-	}
-	done := make(chan entity.Result, 1) // After a timeout, nobody receives the result.
-	v.Node.Submit(c, func(r entity.Result) { done <- r })
-	select {
-	case r := <-done:
-		if r.Err != nil {
-			return resp, r.Err
-		}
-		return r.Reply.(Resp), nil
-	case <-time.After(callTime):
-		return resp, entity.Errorf(entity.Overloaded, "there was no answer in time; try again")
-	}
+func call[Resp proto.Message](v *visit, req proto.Message) (Resp, error) {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), callTime, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
+	defer cancel()
+	return inward.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
 }
 
 // plain returns a text without what could steer a terminal or turn the text around it.

@@ -132,7 +132,7 @@ func shows(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse,
 // visitor runs on somebody who wants to enter a room.
 func visitor(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
 	tenant := v.Self().Tenant
-	owner := entity.Caller{Tenant: tenant, User: req.OwnerId, Number: entity.UserNumber(tenant, req.OwnerId)}
+	owner := entity.UserCaller(tenant, req.OwnerId, "")
 	resp := &pb.RoomVisitorResponse{TooYoung: user.Minor(v) && !user.IsClose(v, owner)}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Blocked = append(resp.Blocked, key.User)

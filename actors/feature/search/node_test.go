@@ -135,7 +135,7 @@ func (n *node) settle() {
 }
 
 func (n *node) try(user string, req proto.Message) (proto.Message, error) {
-	call, refused := n.host.Registry.OwnCall(entity.Caller{Tenant: n.tenant, User: user, Number: entity.UserNumber(n.tenant, user), Device: "phone"}, req)
+	call, refused := n.host.Registry.OwnCall(entity.UserCaller(n.tenant, user, "phone"), req)
 	if refused != nil {
 		return nil, refused
 	}

@@ -18,7 +18,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the webhooks of tenants. gateway/outbound sends the events.
+// Feature is the webhooks of tenants. gateway/webhooks sends the events.
 var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Outside[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),

@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/gateway/outbound"
 )
 
 // patience is how long a test waits for something that should happen.
@@ -34,11 +35,11 @@ var (
 	secondKey = bytes.Repeat([]byte("second"), 6)
 )
 
-func secret(key []byte) string { return secretPrefix + base64.StdEncoding.EncodeToString(key) }
+func secret(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToString(key) }
 
 // local returns a webhook that leads to a server of the test.
-func local(url string) Webhook {
-	return Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
+func local(url string) outbound.Webhook {
+	return outbound.Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
 
 // A world is a Worker with its own log, and a node that answers from a map.
@@ -54,7 +55,7 @@ type world struct {
 }
 
 // newWorld makes a Worker that does not serve yet. It is stopped when the test ends.
-func newWorld(t testing.TB, hooks map[string]Webhook) *world {
+func newWorld(t testing.TB, hooks map[string]outbound.Webhook) *world {
 	t.Helper()
 	registry, err := entity.New(feature.All...)
 	if err != nil {
@@ -73,7 +74,7 @@ func newWorld(t testing.TB, hooks map[string]Webhook) *world {
 }
 
 // serving returns a world that serves.
-func serving(t testing.TB, hooks map[string]Webhook) *world {
+func serving(t testing.TB, hooks map[string]outbound.Webhook) *world {
 	t.Helper()
 	w := newWorld(t, hooks)
 	w.serve()

@@ -1,9 +1,11 @@
-package outbound
+package webhooks
 
 import (
 	"errors"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/gateway/outbound"
 )
 
 // An outcome is how an attempt ended. It is a label of the metrics.
@@ -15,14 +17,14 @@ const (
 	vanished     outcome = "vanished"     // the log no longer has the event
 	unconfigured outcome = "unconfigured" // the tenant no longer has a webhook
 
-	redirected  outcome = "redirected"  // 3xx; redirects are not followed
-	refused     outcome = "refused"     // 4xx
-	gone        outcome = "gone"        // 410: the endpoint wants no more events
-	broken      outcome = "broken"      // 5xx or an invalid status
-	late        outcome = "late"        // no response in time
-	notPublic   outcome = "not_public"  // the name resolves to an address that is not public
-	untrusted   outcome = "untrusted"   // the endpoint's certificate is not valid
-	unreachable outcome = "unreachable" // no connection, or the connection broke
+	redirected  outcome = "redirected" // 3xx; redirects are not followed
+	refused     outcome = "refused"    // 4xx
+	gone        outcome = "gone"       // 410: the endpoint wants no more events
+	broken      outcome = "broken"     // 5xx or an invalid status
+	late        outcome = outbound.Late
+	notPublic   outcome = outbound.NotPublic
+	untrusted   outcome = outbound.Untrusted
+	unreachable outcome = outbound.Unreachable
 	unread      outcome = "unread"      // the event could not be read from the log
 	interrupted outcome = "interrupted" // the server was shutting down
 	held        outcome = "held"        // not tried, because the endpoint has failed too often

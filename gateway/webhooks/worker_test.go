@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"kith/actors/entity"
+	"kith/gateway/outbound"
 )
 
 // A gate is an endpoint that responds only when the test tells it to.
@@ -48,7 +49,7 @@ func (w *world) underWay(t entity.Tenant) int {
 func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
 	hangs, url := newGate(t)
 	good, _ := endpointOf(t, status(200))
-	w := newWorld(t, map[string]Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
+	w := newWorld(t, map[string]outbound.Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
 	for seq := range uint64(100) {
 		w.says(seq, "hello")
 	}
@@ -86,7 +87,7 @@ func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
 // each has.
 func TestTenantsTakeTurns(t *testing.T) {
 	good, got := endpointOf(t, status(200))
-	w := newWorld(t, map[string]Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
+	w := newWorld(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
 	w.maxInFlight = 1
 	var hows []<-chan error
 	for _, tenant := range []entity.Tenant{1, 1, 1, 1, 1, 1, 2, 2} {
@@ -112,7 +113,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 
 func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
 	g, url := newGate(t)
-	w := serving(t, map[string]Webhook{"acme": local(url)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	w.says(1, "hello")
 	for range maxInFlightPerTenant {
 		how := w.begin(1, 1)
@@ -157,7 +158,7 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusBadGateway)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	now := time.Now()
 	w.now = func() time.Time { return now }
 	w.says(1, "hello")
@@ -203,7 +204,7 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusForbidden)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	now := time.Now()
 	w.now = func() time.Time { return now }
 	w.says(1, "hello")
@@ -231,7 +232,7 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 	dead, _ := endpointOf(t, status(500))
 	alive, got := endpointOf(t, status(204))
-	w := serving(t, map[string]Webhook{"acme": local(dead.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(dead.URL)})
 	w.says(7, "hello")
 	for range breakAfter + 1 {
 		if err := w.perform(1, 7); err == nil {
@@ -277,7 +278,7 @@ func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 
 func TestTasksAboveTheLimitAreRefused(t *testing.T) {
 	g, url := newGate(t)
-	w := newWorld(t, map[string]Webhook{"acme": local(url)})
+	w := newWorld(t, map[string]outbound.Webhook{"acme": local(url)})
 	w.maxWaiting = 2
 	w.says(1, "hello")
 	first, second := w.begin(1, 1), w.begin(1, 1)
@@ -298,7 +299,7 @@ func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // After the endpoint was closed.
 	g, url := newGate(t)
-	w := serving(t, map[string]Webhook{"acme": local(url)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	w.says(1, "hello")
 	var hows []<-chan error
 	for range 3 * maxInFlightPerTenant {
@@ -336,7 +337,7 @@ func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 
 func TestStopLetsAttemptsInProgressFinish(t *testing.T) {
 	g, url := newGate(t)
-	w := serving(t, map[string]Webhook{"acme": local(url)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	w.says(1, "hello")
 	how := w.begin(1, 1)
 	wait(t, g.came)
@@ -362,7 +363,7 @@ func TestStopClosesAllConnections(t *testing.T) {
 	}
 	s.Start()
 	t.Cleanup(s.Close)
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(1, "hello")
 	for range 2 { // Both on one connection.
 		if err := w.perform(1, 1); err != nil {

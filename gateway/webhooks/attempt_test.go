@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"crypto/x509"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -17,13 +18,14 @@ import (
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"kith/actors/entity"
+	"kith/gateway/outbound"
 )
 
 func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
 	s, got := endpointOf(t, status(204))
 	hook := local(s.URL + "/hook?key=value")
 	hook.Secret = secret(firstKey) + " " + secret(secondKey)
-	w := serving(t, map[string]Webhook{"acme": hook})
+	w := serving(t, map[string]outbound.Webhook{"acme": hook})
 	w.says(7, "hello </script>\u2028 \"you\"")
 	for range 2 { // A repeated delivery has the same id.
 		if err := w.perform(1, 7); err != nil {
@@ -60,7 +62,7 @@ func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
 
 func TestABodyIsTheEventAsClientsGetIt(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(7, "a < b & \"c\"\n")
 	if err := w.perform(1, 7); err != nil {
 		t.Fatal(err)
@@ -92,7 +94,7 @@ func TestTheStatusDecidesWhetherATaskIsDone(t *testing.T) {
 	for _, c := range cases {
 		t.Run(strconv.Itoa(c.status), func(t *testing.T) {
 			s, _ := endpointOf(t, status(c.status))
-			w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+			w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 			w.says(1, "hello")
 			err := w.perform(1, 1)
 			if (err == nil) != (c.want == delivered) || err != nil && !strings.Contains(err.Error(), strconv.Itoa(c.status)) {
@@ -109,7 +111,7 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	aim, got := endpointOf(t, status(200))
 	for _, code := range []int{301, 302, 303, 307, 308} {
 		s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { http.Redirect(rw, r, aim.URL, code) })
-		w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+		w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 		w.says(1, "hello")
 		if err := w.perform(1, 1); err == nil || len(got) > 0 {
 			t.Errorf("%d: error = %v, %d requests there; want an error and none", code, err, len(got))
@@ -118,7 +120,7 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 }
 
 func TestNoProxyIsAsked(t *testing.T) {
-	if newTransport(nil).Proxy != nil {
+	if outbound.NewTransport(true).Proxy != nil {
 		t.Error("the environment could send deliveries elsewhere")
 	}
 }
@@ -138,7 +140,7 @@ func flood(rw http.ResponseWriter, wrote chan<- int) {
 func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
 	wrote := make(chan int, 1)
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { flood(rw, wrote) })
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(1, "hello")
 	if err := w.perform(1, 1); err != nil {
 		t.Errorf("error = %v; want none, because the status was 2xx", err)
@@ -151,11 +153,11 @@ func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
 
 func TestAnEndlessHeaderIsLeftUnread(t *testing.T) {
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) {
-		for i := range 2 * maxAnswerBytes / 1000 {
+		for i := range 2 * outbound.MaxAnswerBytes / 1000 {
 			rw.Header().Set(fmt.Sprint("X-", i), strings.Repeat("x", 1000))
 		}
 	})
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(1, "hello")
 	if err := w.perform(1, 1); err == nil || w.counted("acme", unreachable) != 1 {
 		t.Errorf("error = %v, want that it is unreachable", err)
@@ -167,7 +169,7 @@ func stalled(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func TestASlowHeaderIsLate(t *testing.T) {
 	s, _ := endpointOf(t, stalled)
-	w := newWorld(t, map[string]Webhook{"acme": local(s.URL)})
+	w := newWorld(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.open.ResponseHeaderTimeout = time.Millisecond
 	w.serve()
 	w.says(1, "hello")
@@ -184,7 +186,7 @@ func TestASlowBodyIsDelivered(t *testing.T) {
 			stalled(rw, r)
 		}
 	})
-	w := newWorld(t, map[string]Webhook{"acme": local(s.URL)})
+	w := newWorld(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.attemptTimeout = 100 * time.Millisecond
 	w.serve()
 	w.says(1, "hello")
@@ -216,7 +218,7 @@ func TestACertificateMustBeValid(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t, map[string]Webhook{"acme": local(c.url)})
+			w := newWorld(t, map[string]outbound.Webhook{"acme": local(c.url)})
 			w.open.TLSClientConfig.RootCAs = c.roots
 			w.serve()
 			w.says(1, "hello")
@@ -230,7 +232,7 @@ func TestACertificateMustBeValid(t *testing.T) {
 func TestNobodyListens(t *testing.T) {
 	s, _ := endpointOf(t, status(200))
 	s.Close()
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(1, "hello")
 	if err := w.perform(1, 1); err == nil || w.counted("acme", unreachable) != 1 {
 		t.Errorf("error = %v, want that it is unreachable", err)
@@ -270,7 +272,7 @@ func TestNoSecretsAreLogged(t *testing.T) {
 	for name, answer := range answers {
 		t.Run(name, func(t *testing.T) {
 			s, _ := endpointOf(t, answer)
-			w := serving(t, map[string]Webhook{"acme": local(s.URL + "/canary?canary=canary")})
+			w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL + "/canary?canary=canary")})
 			w.says(1, "canary")
 			err := w.perform(1, 1)
 			if err == nil {
@@ -289,7 +291,7 @@ func TestNoSecretsAreLogged(t *testing.T) {
 
 func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	w.says(1, "hello")
 	w.fails = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
 	if err := w.perform(1, 1); err == nil || w.counted("acme", unread) != 1 {
@@ -302,14 +304,14 @@ func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
 
 func TestADeletedEventIsNotSent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]Webhook{"acme": local(s.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	if err := w.perform(1, 1); err != nil || w.counted("acme", vanished) != 1 || len(got) > 0 {
 		t.Errorf("error = %v, %d requests; want neither", err, len(got))
 	}
 }
 
 func TestEventsOfATenantWithoutAWebhookAreNotSent(t *testing.T) {
-	w := serving(t, map[string]Webhook{"bolt": {}})
+	w := serving(t, map[string]outbound.Webhook{"bolt": {}})
 	w.says(1, "hello")
 	for tenant := range entity.Tenant(4) {
 		if err := w.perform(tenant, 1); err != nil {
@@ -319,4 +321,61 @@ func TestEventsOfATenantWithoutAWebhookAreNotSent(t *testing.T) {
 	if n := w.counted("", unconfigured); n != 4 {
 		t.Errorf("unconfigured = %d, want 4", n)
 	}
+}
+
+// However a URL writes the address of this machine, even as a name that resolves to it, it
+// is refused.
+func TestAURLCannotLeadToThisMachine(t *testing.T) {
+	connections := make(chan net.Conn, 100)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := httptest.NewUnstartedServer(status(200))
+	s.Listener.Close()
+	s.Listener = &countingListener{listener, connections}
+	s.Start()
+	t.Cleanup(s.Close)
+	_, port, err := net.SplitHostPort(listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := []string{
+		"127.0.0.1", "localhost", "localhost.", "127.1", "127.0.1", "2130706433", "0x7f000001", "0x7f.0.0.1", "0177.0.0.1", "017700000001",
+		"0", "0.0.0.0", "[::]", "[::1]", "[::ffff:127.0.0.1]", "[::ffff:7f00:1]", "[::127.0.0.1]", "[64:ff9b::7f00:1]", "[2002:7f00:1::]",
+	}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			w := serving(t, map[string]outbound.Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
+			w.endpoints["acme"].url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
+			w.says(1, "hello")
+			if err := w.perform(1, 1); err == nil {
+				t.Error("the event was delivered")
+			} else if strings.Contains(err.Error(), "canary") {
+				t.Errorf("the error contains the URL: %v", err)
+			}
+			if len(connections) > 0 {
+				t.Error("a connection was made")
+			}
+		})
+	}
+	w := serving(t, map[string]outbound.Webhook{"acme": local("http://localhost:" + port)})
+	w.says(1, "hello")
+	if err := w.perform(1, 1); err != nil || len(connections) != 1 {
+		t.Errorf("to a private address that is allowed: %v, %d connections; want one", err, len(connections))
+	}
+}
+
+// A countingListener records every connection.
+type countingListener struct {
+	net.Listener
+	accepted chan net.Conn
+}
+
+func (l *countingListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err == nil {
+		l.accepted <- c
+	}
+	return c, err
 }

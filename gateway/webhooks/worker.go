@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"context"
@@ -13,6 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/gateway/inward"
+	"kith/gateway/outbound"
 )
 
 const (
@@ -43,25 +45,17 @@ const (
 
 	// MaxConnections is the maximum number of connections that a Worker has open, each with a
 	// file descriptor: those in use, and the idle ones of both transports.
-	MaxConnections = maxInFlight + maxChecks + 2*maxIdle
+	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
 )
 
 // Follower is the name under which a Worker follows the journal.
 const Follower = "webhooks"
 
-// A Node executes queries and returns the numbers of tenants. host.Host is one.
-type Node interface {
-	// Submit executes a query. done is called with the result on another goroutine.
-	Submit(call *entity.Call, done func(entity.Result))
-	// Tenant returns the number of a configured tenant.
-	Tenant(name string) (entity.Tenant, bool)
-}
-
 // Config is the configuration of a Worker.
 type Config struct {
 	Registry *entity.Registry
-	Webhooks map[string]Webhook // by tenant name; validated
-	Version  string             // of the server, for the User-Agent header
+	Webhooks map[string]outbound.Webhook // by tenant name; validated
+	Version  string                      // of the server, for the User-Agent header
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	SignedAt func() time.Time // the time in signatures; nil: the machine's
@@ -90,7 +84,7 @@ type Worker struct {
 
 	mu        sync.Mutex // guards the fields below
 	endpoints map[string]*endpoint
-	node      Node // nil before Serve
+	node      inward.Node // nil before Serve
 	stopped   bool
 	deferred  bool // events wait; messages are checked
 	lines     map[entity.Tenant]*line
@@ -140,7 +134,7 @@ func New(cfg Config) (*Worker, error) {
 	w := &Worker{
 		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
-		guarded: newTransport(onlyPublic), open: newTransport(nil),
+		guarded: outbound.NewTransport(false), open: outbound.NewTransport(true),
 		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, checksOf: map[sender]int{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
@@ -164,22 +158,21 @@ func New(cfg Config) (*Worker, error) {
 }
 
 // endpoint returns the endpoint for a webhook.
-func (w *Worker) endpoint(tenant string, hook Webhook) (*endpoint, error) {
+func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, error) {
 	if err := hook.Validate(); err != nil {
 		return nil, err
 	}
-	signers, err := hook.signers()
-	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, signers: signers, transport: w.guarded, now: w.config.SignedAt}
+	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, transport: w.guarded, now: w.config.SignedAt}
 	if hook.InsecurePrivateAddresses {
 		e.transport = w.open
 	}
-	return e, err
+	return e, nil
 }
 
 // Change adds, replaces or removes the webhook of a tenant, from the next attempt on. Failures
 // of the old endpoint do not count for the new one. A new webhook gets the events that happen from
 // now on. Call it after Serve.
-func (w *Worker) Change(tenant string, hook Webhook) (changed bool, err error) {
+func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err error) {
 	var e *endpoint
 	if hook.Set() {
 		if e, err = w.endpoint(tenant, hook); err != nil {
@@ -221,7 +214,7 @@ func (w *Worker) Wants(t entity.Tenant) bool {
 }
 
 // Serve starts the attempts, first at the events that are already waiting. Call it once.
-func (w *Worker) Serve(node Node) error {
+func (w *Worker) Serve(node inward.Node) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.node = node

@@ -1,25 +1,21 @@
-package outbound
+package webhooks
 
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"runtime/debug"
 	"strconv"
-	"strings"
-	"syscall"
 	"time"
-
-	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/inward"
+	"kith/gateway/outbound"
 	"kith/gateway/processors"
 	"kith/gateway/wire"
 )
@@ -33,49 +29,14 @@ const (
 	// response. 10 s: an endpoint that needs longer should respond first and process
 	// the event afterwards.
 	attemptTimeout = 10 * time.Second
-	// connectTimeout bounds resolving the name and connecting, and then the TLS
-	// handshake. 5 s: a lost SYN is sent again after one and after three seconds.
-	connectTimeout = 5 * time.Second
-	// headerTimeout bounds the wait for a response after everything was sent. 8 s:
-	// shorter than attemptTimeout, so that the log can distinguish a slow endpoint from
-	// an unreachable one.
-	headerTimeout = 8 * time.Second
-	// maxAnswerBytes bounds how much of a response's header and of its body is read.
-	// The body is ignored; it is only read so that the connection can be reused.
-	maxAnswerBytes = 64 << 10
-	// maxIdle bounds the idle connections of a transport, and idleTimeout how long each
-	// of them is kept.
-	maxIdle     = 128
-	idleTimeout = 30 * time.Second
-	// maxReasonBytes bounds the length of an error in the log: names in certificates
-	// may have any length.
-	maxReasonBytes = 300
 )
-
-// newTransport returns the transport for endpoints. It follows no redirects, uses no
-// proxy and decompresses nothing.
-func newTransport(control func(network, address string, c syscall.RawConn) error) *http.Transport {
-	dialer := &net.Dialer{Timeout: connectTimeout, Control: control}
-	return &http.Transport{
-		DialContext:            dialer.DialContext,
-		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
-		TLSHandshakeTimeout:    connectTimeout,
-		ResponseHeaderTimeout:  headerTimeout,
-		MaxResponseHeaderBytes: maxAnswerBytes,
-		MaxIdleConns:           maxIdle,
-		MaxIdleConnsPerHost:    maxInFlightPerTenant,
-		IdleConnTimeout:        idleTimeout,
-		DisableCompression:     true,
-	}
-}
 
 // An endpoint is the webhook of one tenant. It never changes.
 type endpoint struct {
-	hook      Webhook
+	hook      outbound.Webhook
 	tenant    string // its name
 	url       string
 	agent     string
-	signers   []*signer.Webhook
 	transport *http.Transport
 	now       func() time.Time // for signatures
 }
@@ -119,7 +80,6 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 
 // read returns the event in its current state.
 func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookResponse, error) {
-	results := make(chan entity.Result, 1) // There is exactly one result.
 	call := &entity.Call{
 		Method: w.show, To: event.Ref, Caller: entity.Caller{Tenant: event.Ref.Tenant},
 		Req: &pb.ShowWebhookRequest{ConversationId: event.Ref.ID, Seq: event.Seq},
@@ -127,16 +87,11 @@ func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookR
 	if event.Ref.Kind == pb.Kind_USER {
 		call.Method, call.Req = w.showAccount, &pb.ShowAccountWebhookRequest{Seq: event.Seq}
 	}
-	w.node.Submit(call, func(r entity.Result) { results <- r })
-	select {
-	case <-ctx.Done():
-		return nil, fmt.Errorf("read the event: %w", ctx.Err())
-	case r := <-results:
-		if r.Err != nil {
-			return nil, fmt.Errorf("read the event: %w", r.Err)
-		}
-		return r.Reply.(*pb.ShowWebhookResponse), nil
+	shown, err := inward.Await[*pb.ShowWebhookResponse](ctx, inward.Submit(w.node, call))
+	if err != nil {
+		return nil, fmt.Errorf("read the event: %w", err)
 	}
+	return shown, nil
 }
 
 // messageID identifies a delivery. It is the same in each attempt. It contains the
@@ -182,38 +137,22 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 	if err != nil {
 		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
 	}
-	if err := sign(req.Header, e.signers, id, e.now(), body); err != nil {
+	if err := e.hook.Sign(req.Header, id, e.now(), body); err != nil {
 		return unread, 0, err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", e.agent)
 	resp, err := e.transport.RoundTrip(req)
 	if err != nil {
-		how, err = explain(err)
-		return how, 0, err
+		label, err := outbound.Explain(err)
+		return outcome(label), 0, err
 	}
 	// The status alone decides. If the body ends early or late, or if Close fails, only
 	// the connection is lost.
-	_, _ = io.CopyN(answer, resp.Body, maxAnswerBytes)
+	_, _ = io.CopyN(answer, resp.Body, outbound.MaxAnswerBytes)
 	_ = resp.Body.Close()
 	how, err = judge(resp.StatusCode)
 	return how, resp.StatusCode, err
-}
-
-// sign adds the headers of Standard Webhooks.
-func sign(h http.Header, signers []*signer.Webhook, id string, now time.Time, body []byte) error {
-	var signatures []string
-	for _, s := range signers {
-		signature, err := s.Sign(id, now, body)
-		if err != nil {
-			return fmt.Errorf("sign the delivery: %w", err)
-		}
-		signatures = append(signatures, signature)
-	}
-	h.Set(signer.HeaderWebhookID, id)
-	h.Set(signer.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
-	h.Set(signer.HeaderWebhookSignature, strings.Join(signatures, " "))
-	return nil
 }
 
 // judge returns the outcome for a status.
@@ -233,41 +172,9 @@ func judge(status int) (outcome, error) {
 	}
 }
 
-// explain returns the outcome for a request without a response. The errors contain
-// nothing that the endpoint has sent, because that may repeat the event.
-func explain(err error) (outcome, error) {
-	var private *notPublicError
-	var timeout interface{ Timeout() bool }
-	var certificate *tls.CertificateVerificationError
-	var record tls.RecordHeaderError
-	var network *net.OpError
-	switch {
-	case errors.As(err, &private):
-		return notPublic, private
-	case errors.As(err, &timeout) && timeout.Timeout():
-		return late, errors.New("the endpoint did not answer in time")
-	case errors.As(err, &certificate):
-		return untrusted, reason("the endpoint's certificate was refused: ", certificate.Err)
-	case errors.As(err, &record):
-		return untrusted, errors.New("the endpoint does not support TLS")
-	case errors.As(err, &network):
-		return unreachable, reason("the endpoint was not reached: ", network)
-	}
-	return unreachable, errors.New("the endpoint closed the connection or did not answer in HTTP")
-}
-
-// reason returns an error of bounded length.
-func reason(what string, err error) error {
-	text := err.Error()
-	if len(text) > maxReasonBytes {
-		text = text[:maxReasonBytes] + "…"
-	}
-	return errors.New(what + strings.ToValidUTF8(text, "�"))
-}
-
 // Post signs a body and sends it to a webhook once, at once. It is for what must not be stored, and is
 // useless later.
-func (w *Worker) Post(ctx context.Context, hook Webhook, id string, body []byte) ([]byte, error) {
+func (w *Worker) Post(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error) {
 	var answer bytes.Buffer
 	e, err := w.endpoint("", hook)
 	if err == nil {

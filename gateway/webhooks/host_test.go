@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/gateway/outbound"
 	"kith/storage"
 )
 
@@ -60,7 +61,7 @@ func (r *real) start() {
 	r.db, err = storage.Open(storage.Config{FS: r.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
 	must(r.t, err)
 	log := slog.New(slog.DiscardHandler)
-	r.worker, err = New(Config{Registry: r.reg, Webhooks: map[string]Webhook{"acme": local(r.url)}, Log: log, Metrics: prometheus.NewRegistry()})
+	r.worker, err = New(Config{Registry: r.reg, Webhooks: map[string]outbound.Webhook{"acme": local(r.url)}, Log: log, Metrics: prometheus.NewRegistry()})
 	must(r.t, err)
 	r.host, err = host.Start(host.Config{
 		Registry: r.reg, Storage: r.db, Followers: map[string]host.Follower{"webhooks": r.worker}, Log: log,
@@ -83,7 +84,7 @@ func (r *real) stop() {
 func call[Resp any](r *real, user, method string, req entity.Message) Resp {
 	r.t.Helper()
 	tenant, _ := r.host.Tenant("acme")
-	caller := entity.Caller{Tenant: tenant, User: user, Number: entity.UserNumber(tenant, user), Device: "phone"}
+	caller := entity.UserCaller(tenant, user, "phone")
 	c, refused := r.reg.NewCall(r.reg.ByName(method), caller, req)
 	if refused != nil {
 		r.t.Fatal(refused)
@@ -293,6 +294,6 @@ func BenchmarkRequest(b *testing.B) {
 	}
 	part("read", func() { shown, err = r.worker.read(b.Context(), event) })
 	part("encode", func() { body, err = envelope("acme", id, shown) })
-	part("sign", func() { _, err = to.signers[0].Sign("msg", time.Now(), body) })
+	part("sign", func() { err = to.hook.Sign(http.Header{}, "msg", time.Now(), body) })
 	part("whole", func() { _, err = r.worker.attempt(to, event) })
 }

@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"net/http"
@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/outbound"
 )
 
 // checked has the webhook check one of ann's messages.
@@ -47,7 +48,7 @@ func TestATenantChecksMessages(t *testing.T) {
 	}
 	var said atomic.Value // the name of the endpoint's next answer
 	server, got := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { answers[said.Load().(string)](rw, r) })
-	w := serving(t, map[string]Webhook{"acme": local(server.URL)})
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
 	for _, c := range []struct{ text, want string }{
 		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
 		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
@@ -81,7 +82,7 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 		"events": func(w *world) { wait(t, w.begin(1, 1)) },
 		"checks": func(w *world) { w.checked("odd") },
 	} {
-		w := serving(t, map[string]Webhook{"acme": local(server.URL)})
+		w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
 		w.now = func() time.Time { return time.Unix(1, 0) }
 		w.says(1, "odd")
 		code.Store(404)
@@ -96,7 +97,7 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 }
 
 func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
-	w := serving(t, map[string]Webhook{"acme": local("http://127.0.0.1:1")})
+	w := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
 	w.checks, w.checksOf[sender{1, "ann"}] = maxChecks/2, maxChecks/2
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
 		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {

@@ -1,10 +1,11 @@
-package entity
+package conversation
 
 import (
 	"encoding/base64"
 	"encoding/binary"
 	"strings"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -16,7 +17,7 @@ const CalendarProofBytes = 16
 
 // A CalendarAddress says whose calendar a program wants. The feature gatherings gives it out, and the gateway reads it.
 type CalendarAddress struct {
-	Owner Ref
+	Owner entity.Ref
 	Tribe uint64 // 0: all of their own gatherings
 	Proof [CalendarProofBytes]byte
 }
@@ -41,11 +42,11 @@ func ParseCalendarPath(path string) (a CalendarAddress, ok bool) {
 	if err == nil {
 		_, err = binary.Decode(packed, binary.BigEndian, &b)
 	}
-	a = CalendarAddress{Ref{Tenant: Tenant(b.Tenant), Kind: pb.Kind_USER, ID: b.User}, b.Tribe, b.Proof}
-	return a, err == nil && a.Path() == path && b.User != 0 && b.User < 1<<NumberBits
+	a = CalendarAddress{entity.Ref{Tenant: entity.Tenant(b.Tenant), Kind: pb.Kind_USER, ID: b.User}, b.Tribe, b.Proof}
+	return a, err == nil && a.Path() == path && b.User != 0 && b.User < 1<<entity.NumberBits
 }
 
 // NoCalendar is the error for every address that leads to no calendar.
-func NoCalendar() *Error {
-	return Errorf(NotFound, "there is no such calendar; its address may have changed")
+func NoCalendar() *entity.Error {
+	return entity.Errorf(entity.NotFound, "there is no such calendar; its address may have changed")
 }

@@ -1,4 +1,4 @@
-package outbound
+package webhooks
 
 import (
 	"bytes"
@@ -32,18 +32,6 @@ const (
 	// in characters.
 	maxSentence = 200
 )
-
-// The values of Webhook.Check.
-const (
-	checkAccept = "accept"
-	checkRefuse = "refuse"
-)
-
-// Checks reports whether the webhook checks messages before they are accepted, and whether a
-// message is refused if the webhook does not answer.
-func (w Webhook) Checks() (asked, required bool) {
-	return w.Set() && w.Check != "", w.Check == checkRefuse
-}
 
 // A sender is somebody whose messages are checked.
 type sender struct {

@@ -1,0 +1,64 @@
+// Package inward makes the calls that are the gateway's own, and waits for their replies: a desk that checks a password,
+// a worker that has sent a notification. Package outbound is for those in the other direction.
+package inward
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+)
+
+// A Submitter runs calls. host.Host is one.
+type Submitter interface {
+	// Submit never blocks. It calls done once, on any goroutine, when the result is durable.
+	Submit(call *entity.Call, done func(entity.Result))
+}
+
+// A Node also knows the tenants.
+type Node interface {
+	Submitter
+	// Tenant returns the number of a configured tenant.
+	Tenant(name string) (entity.Tenant, bool)
+}
+
+// A Pending is a call that has begun. It gets exactly one result, which nobody has to wait for.
+type Pending <-chan entity.Result
+
+// Call calls a method, which may be internal, and returns its reply as Await does.
+func Call[Resp proto.Message](ctx context.Context, node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) (Resp, error) {
+	return Await[Resp](ctx, Start(node, registry, caller, req))
+}
+
+// Start begins a call of a method, which may be internal.
+func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) Pending {
+	call, refused := registry.OwnCall(caller, req)
+	if refused == nil {
+		return Submit(node, call)
+	}
+	result := make(chan entity.Result, 1)
+	result <- entity.Result{Err: refused}
+	return result
+}
+
+// Submit begins a call that has its address already.
+func Submit(node Submitter, call *entity.Call) Pending {
+	result := make(chan entity.Result, 1)
+	node.Submit(call, func(r entity.Result) { result <- r })
+	return result
+}
+
+// Await returns the reply of a call, or its refusal as an *entity.Error. If ctx ends first, it returns the cause of
+// that, and a command may still take effect.
+func Await[Resp proto.Message](ctx context.Context, call Pending) (reply Resp, err error) {
+	select {
+	case <-ctx.Done():
+		return reply, context.Cause(ctx)
+	case r := <-call:
+		if r.Err != nil {
+			return reply, r.Err
+		}
+		return r.Reply.(Resp), nil
+	}
+}
