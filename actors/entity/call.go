@@ -2,6 +2,7 @@ package entity
 
 import (
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -74,6 +75,8 @@ type Result struct {
 	Rows, Bytes int // read from the store or written; charged to the caller's budget
 	Written     int // the part of Bytes that was written
 	Effects     int // events and tells; charged, too
+
+	Took time.Duration // for which it has held a worker, without waits; charged if it is long
 }
 
 // A Position is the state of a log for one viewer, in the durable view.

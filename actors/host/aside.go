@@ -85,6 +85,7 @@ type round struct {
 	over      atomic.Bool  // the job has been sent back to its entity
 	stop      func() bool  // stops the timer that ends the round
 	read      meter
+	took      time.Duration
 }
 
 // putAside gets the answers for a job while its entity runs others. The job is run again
@@ -147,7 +148,7 @@ func (r *round) ask() {
 // answer runs the queries to entities, on the durable view.
 func (r *round) answer(questions []*entity.Question) {
 	c := r.box.core
-	view := c.Storage.Snapshot()
+	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
 	if c.Planted == entity.UndurableAnswer {
 		c.giveBack(view)
 		view = c.undurable(questions[0].To)
@@ -157,6 +158,7 @@ func (r *round) answer(questions []*entity.Question) {
 	out := c.Registry.Answer(&r.read, questions, entity.Turn{
 		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
 	})
+	r.took = c.Clock.Elapsed() - began
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)
 	}
@@ -202,6 +204,7 @@ func (r *round) end(refusal *entity.Outcome) {
 		a.answers.Add(r.questions)
 		a.rows += r.read.rows
 		a.bytes += r.read.bytes
+		r.job.took += r.took
 	}
 	r.box.core.Scheduler.Send(r.box, r.job) // Without post: the box still counts the job.
 }

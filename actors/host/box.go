@@ -47,6 +47,8 @@ type Job struct {
 	sweeps bool
 	copied bool   // this is a second delivery of the same tell or timer
 	aside  *aside // its questions to other entities; nil: none
+
+	took time.Duration // by its Steps and its questions so far
 }
 
 // IsTell reports whether the job delivers a tell.
@@ -116,7 +118,7 @@ func (b *Box) run(j *Job) bool {
 	c := b.core
 	b.memory.Durable(b.durable.Load())
 	b.read = meter{}
-	ref := b.Ref()
+	ref, began := b.Ref(), c.Clock.Elapsed()
 	turn := entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Restored: c.Restored, Lags: c.time.known.Load().lags, Policy: c.policies[ref.Tenant]}
 	if j.aside != nil {
 		turn.Answers = j.aside.answers
@@ -151,7 +153,8 @@ func (b *Box) run(j *Job) bool {
 	if len(out.Quotas) > 0 {
 		b.spend(&out)
 	}
-	if out.Asks != nil {
+	ended := c.Clock.Elapsed()
+	if j.took += ended - began; out.Asks != nil {
 		b.putAside(j, spent, out.Asks)
 		return false
 	}
@@ -160,7 +163,7 @@ func (b *Box) run(j *Job) bool {
 		it.rowsRead += j.aside.rows
 		it.bytesRead += j.aside.bytes
 	}
-	c.enqueue(b, it)
+	c.enqueue(b, it, ended)
 	return true
 }
 
@@ -174,7 +177,7 @@ func (b *Box) closeView() { b.core.giveBack(b.read.Reader.(entity.Snapshot)) }
 
 // enqueue puts an outcome into the queue of its shard. It unloads the entity if that has
 // no rows and no other jobs.
-func (c *Core) enqueue(b *Box, it item) {
+func (c *Core) enqueue(b *Box, it item, now time.Duration) {
 	it.bytes = bytesOf(it.out.Writes)
 	c.bytes.Add(int64(it.bytes))
 	if c.early(&it) {
@@ -189,7 +192,7 @@ func (c *Core) enqueue(b *Box, it item) {
 	if it.job.call != nil {
 		b.calls--
 	}
-	b.used = c.Clock.Elapsed()
+	b.used = now
 	if b.queued == 0 && b.memory.Empty() && b.debts == nil { // A room has no log.
 		c.putAway(s, b)
 	}

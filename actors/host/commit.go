@@ -134,7 +134,7 @@ func (c *Core) Release(g *Group) {
 		if it.job != nil && it.job.done != nil {
 			c.result(it.job.done, entity.Result{
 				Reply: it.out.Reply, Err: it.out.Err, Rows: it.rowsRead + len(it.out.Writes), Bytes: it.bytesRead + it.bytes,
-				Written: it.bytes, Effects: len(it.out.Events) + len(it.out.Tells),
+				Written: it.bytes, Effects: len(it.out.Events) + len(it.out.Tells), Took: it.job.took,
 			})
 		}
 		// Tells come before events: a user who connects in between misses the events, and

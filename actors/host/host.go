@@ -64,7 +64,7 @@ func Start(cfg Config) (*Host, error) {
 		h.system.Shutdown()
 		return nil, err
 	}
-	h.contains = true
+	h.contains, h.lines.atOnce = true, runtime.GOMAXPROCS(0) // Half of the pool.
 	for range 2 * runtime.GOMAXPROCS(0) {
 		h.running.Go(func() { h.answer(ctx) })
 	}

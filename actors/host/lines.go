@@ -18,20 +18,23 @@ type question struct {
 // other.
 //
 // The fewer places are free, the fewer questions one user may have waiting. So somebody
-// who has none waiting always finds a place.
+// who has none waiting always finds a place. And a line has only a part of the pool at a time,
+// so slow questions of one user leave workers for the others.
 type lines struct {
+	atOnce int // questions of a line that may run; 0: any number
+
 	mu      sync.Mutex // guards what is below
 	waiting int        // questions
-	turns   int        // calls of answerNext that the pool has not started; never fewer than questions
+	turns   int        // calls of answerNext that the pool has not started; fewer than questions only while a line is at atOnce
 	tenants map[entity.Tenant]*tenantLines
-	round   fifo[*tenantLines] // in the order of their turns, each tenant once
+	round   fifo[*tenantLines] // in the order of their turns, each tenant once if its round is not empty
 }
 
 type tenantLines struct {
 	number  entity.Tenant
 	waiting int // questions
 	lines   map[asker]*line
-	round   fifo[*line] // each line once
+	round   fifo[*line] // each line once, if it may begin a question
 }
 
 // An asker is a user of a tenant; number 0 is the server itself.
@@ -42,7 +45,10 @@ type asker struct {
 
 type line struct {
 	asker
+	tenant    *tenantLines
 	questions fifo[question]
+	running   int
+	listed    bool // in the round of its tenant
 }
 
 const (
@@ -68,7 +74,7 @@ func (l *lines) add(who entity.Caller, logs bool, q question, turn func() bool) 
 	}
 	his := t.lines[asker{who.Number, logs}]
 	if his == nil {
-		his = &line{asker: asker{who.Number, logs}}
+		his = &line{asker: asker{who.Number, logs}, tenant: t}
 	}
 	free := maxWaiting - l.waiting
 	switch {
@@ -76,55 +82,75 @@ func (l *lines) add(who entity.Caller, logs bool, q question, turn func() bool) 
 		return entity.Errorf(entity.Exhausted, "%d of your requests wait already; send more when they are answered", maxLine)
 	case his.questions.len()*userShare >= free, t.waiting >= free*tenantShare:
 		return entity.Errorf(entity.Overloaded, "too many queries wait; try again")
-	case l.turns == l.waiting && !turn():
+	case l.turns <= l.waiting && !turn():
 		return entity.Errorf(entity.Overloaded, "the server answers no queries now; try again")
-	case l.turns == l.waiting:
+	case l.turns <= l.waiting:
 		l.turns++
 	}
-	if t.waiting == 0 {
-		if l.tenants == nil {
-			l.tenants = map[entity.Tenant]*tenantLines{}
-		}
-		l.tenants[t.number] = t
-		l.round.push(t)
+	if l.tenants == nil {
+		l.tenants = map[entity.Tenant]*tenantLines{}
 	}
-	if his.questions.len() == 0 {
-		t.lines[his.asker] = his
-		t.round.push(his)
-	}
+	l.tenants[t.number], t.lines[his.asker] = t, his
 	his.questions.push(q)
 	t.waiting++
 	l.waiting++
+	l.place(his)
 	return nil
 }
 
 // next removes the next question, and those before it in its line whose callers have
-// disconnected. ok is false if only such questions were left.
-func (l *lines) next() (q question, ok bool, gone []question) {
+// disconnected. of is its line, for answered; nil: there is none that may run.
+func (l *lines) next() (q question, of *line, gone []question) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.turns--
-	for !ok && l.waiting > 0 {
+	for of == nil && l.round.len() > 0 {
 		t := l.round.pop()
 		his := t.round.pop()
-		for !ok && his.questions.len() > 0 {
+		if his.listed = false; t.round.len() > 0 {
+			l.round.push(t)
+		}
+		for of == nil && his.questions.len() > 0 {
 			q = his.questions.pop()
 			t.waiting--
 			l.waiting--
-			if ok = q.gone == nil || !q.gone(); !ok {
+			if q.gone != nil && q.gone() {
 				gone = append(gone, q)
+			} else {
+				of = his
+				his.running++
 			}
 		}
-		if his.questions.len() > 0 {
-			t.round.push(his)
-		} else {
-			delete(t.lines, his.asker)
-		}
-		if t.waiting > 0 {
-			l.round.push(t)
-		} else {
+		l.place(his)
+	}
+	return q, of, gone
+}
+
+// answered ends a question of a line. It reports whether the caller has to call next, in place of a turn that has found nothing to run.
+func (l *lines) answered(of *line) (again bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	of.running--
+	l.place(of)
+	if again = l.turns < l.waiting && l.round.len() > 0; again {
+		l.turns++
+	}
+	return again
+}
+
+// place puts a line into the round if it may begin a question, and forgets it if it has none. l.mu is held.
+func (l *lines) place(his *line) {
+	switch t := his.tenant; {
+	case his.listed:
+	case his.questions.len() == 0 && his.running == 0:
+		if delete(t.lines, his.asker); len(t.lines) == 0 {
 			delete(l.tenants, t.number)
 		}
+	case his.questions.len() > 0 && (l.atOnce == 0 || his.running < l.atOnce || his.number == 0):
+		if t.round.len() == 0 {
+			l.round.push(t)
+		}
+		t.round.push(his)
+		his.listed = true
 	}
-	return q, ok, gone
 }

@@ -3,6 +3,7 @@ package host
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
@@ -191,5 +192,46 @@ func TestTheLastCommitOfAnEntityIsNeverSaidToBeEarlier(t *testing.T) {
 	n.start()
 	if got := n.written.last(one); got != n.stamp {
 		t.Errorf("after a restart = %d, want %d: nobody knows", got, n.stamp)
+	}
+}
+
+// Each question of the greedy one lets the rest of the pool run, as if it were slow.
+func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
+	n := newNode(t)
+	n.numbers(1, Say("x"))
+	n.lines.atOnce = 2
+	running, most, answered := 0, 0, 0
+	work := func() {
+		for len(n.queries) > 0 {
+			f := n.queries[0]
+			n.queries = n.queries[1:]
+			f()
+		}
+	}
+	for range 8 {
+		n.ask(n.caller("acme", "greedy"), false, nil, func(*entity.Error) {
+			running++
+			most = max(most, running)
+			n.heard = nil
+			n.asks("acme", "ann", nil)
+			if work(); len(n.heard) == 0 {
+				t.Error("ann waits for a slow question of somebody else")
+			}
+			running--
+			answered++
+		})
+	}
+	if work(); most != 2 || answered != 8 || !n.Idle() || len(n.lines.tenants) != 0 {
+		t.Errorf("%d ran at once and %d were answered, want 2 and 8; left: %+v", most, answered, &n.lines)
+	}
+}
+
+func TestTheTimeOfAStepIsInItsResult(t *testing.T) {
+	n := newNode(t)
+	n.Observe = func(*Box, *Job, entity.Turn, *entity.Outcome) { n.elapsed += time.Second }
+	var took time.Duration
+	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func(r entity.Result) { took = r.Took })
+	if n.settle(); took != time.Second {
+		t.Errorf("Took = %v, want 1s", took)
 	}
 }

@@ -11,7 +11,7 @@ func (c *Core) query(call *entity.Call, policy *entity.Policy, done func(entity.
 			done(entity.Result{Err: refusal})
 			return
 		}
-		view := c.reader(call.To)
+		view, began := c.reader(call.To), c.Clock.Elapsed()
 		defer c.giveBack(view)
 		read := &reading{store: meter{Reader: view}, lazy: lazyIndex{core: c}}
 		out := c.Registry.Query(&read.store, call, entity.Turn{
@@ -20,7 +20,9 @@ func (c *Core) query(call *entity.Call, policy *entity.Policy, done func(entity.
 		})
 		read.lazy.close()
 		c.note(call.Method.Name, &out)
-		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.store.rows + read.index.rows, Bytes: read.store.bytes + read.index.bytes})
+		done(entity.Result{
+			Reply: out.Reply, Err: out.Err, Rows: read.store.rows + read.index.rows, Bytes: read.store.bytes + read.index.bytes, Took: c.Clock.Elapsed() - began,
+		})
 	})
 }
 
@@ -60,15 +62,19 @@ func (c *Core) Look(who entity.Caller, look func(v *entity.View)) *entity.Error 
 // errGone is the result of queries whose callers have disconnected.
 var errGone = entity.Errorf(entity.Expired, "the caller has disconnected")
 
-// answerNext runs the next question.
+// answerNext runs the next question, and then those that have let their turn pass because of it.
 func (c *Core) answerNext() {
-	q, ok, gone := c.lines.next()
-	for _, left := range gone {
-		c.metrics.dropped.Inc()
-		c.reply(left.answer, errGone)
-	}
-	if ok {
+	for again := true; again; {
+		q, of, gone := c.lines.next()
+		for _, left := range gone {
+			c.metrics.dropped.Inc()
+			c.reply(left.answer, errGone)
+		}
+		if of == nil {
+			return
+		}
 		c.reply(q.answer, nil)
+		again = c.lines.answered(of)
 	}
 }
 

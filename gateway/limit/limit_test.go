@@ -191,7 +191,9 @@ func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
 
 func TestManyMessagesInOneRequestDelayTheNext(t *testing.T) {
 	now := func() time.Time { return time.Unix(1_700_000_000, 0) }
-	for done, waits := range map[entity.Result]bool{{Effects: 3, Written: 50_000}: false, {Effects: 100}: true, {Written: 240_000}: true} {
+	for done, waits := range map[entity.Result]bool{
+		{Effects: 3, Written: 50_000, Took: freeTime}: false, {Effects: 100}: true, {Written: 240_000}: true, {Took: 100 * time.Millisecond}: true,
+	} {
 		l, p := NewRequests(), oneASecond()
 		for range 3 {
 			l.Charge(User{1, 1}, p, done, now)

@@ -55,6 +55,10 @@ const (
 	writtenOfToken = 64 << 10
 	effectsOfToken = 4
 
+	// Work that neither reads nor writes is charged by the clock: a token for every timeOfToken of a request that has held a worker
+	// for longer than freeTime. A busy machine also holds up harmless requests, but seldom for so long.
+	timeOfToken, freeTime = 5 * time.Millisecond, 50 * time.Millisecond
+
 	// maxDebt is the longest time that a user has to wait because of earlier expensive
 	// requests. The cost of a request is counted after it has run.
 	maxDebt = 5 * time.Minute
@@ -80,6 +84,9 @@ func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Dura
 // the request has run. The bucket may go into debt, which delays the user's next requests.
 func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func() time.Time) {
 	more := max(done.Rows/rowsOfToken, done.Bytes/bytesOfToken, done.Written/writtenOfToken, done.Effects/effectsOfToken)
+	if done.Took > freeTime {
+		more = max(more, int((done.Took-freeTime)/timeOfToken))
+	}
 	if more == 0 {
 		return
 	}
